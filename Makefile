@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -51,7 +51,7 @@ check: ## After a small change: format of the changed files, and the tests of Co
 
 test: deps pages-if-possible lint ## Everything that a change must pass: lint, all tests, the package under systemd, and real Xen
 	@mkdir -p .build && : > $(OVM_NOT_TESTED)
-	@$(MAKE) --no-print-directory test-alerts test-web-types
+	@$(MAKE) --no-print-directory test-alerts test-web-types test-judge
 	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
 	$(BUILD_TESTS) -c release
 	@$(MAKE) --no-print-directory package RELEASES=$(DEBIAN)
@@ -117,16 +117,18 @@ demo-build:
 	swift build --product ovm $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 demo: demo-build ## Run a pool of real agents on this machine, until Ctrl-C
-	.build/debug/ovm pool demo --dir "$(DEMO_DIR)"
+	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut
 
 demo-once: demo-build ## Run the steps of the demo once; exit status 0 if all succeed
-	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --once
+	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut --once
 
-bench: release ## Measure writes, reads, 50 failovers, hostile clients, every route, the storage and the web UI, with three agents
+bench: release ## Measure writes, reads, failovers, power cuts, hostile clients, every route, the storage and the web UI, with three agents
 	Deploy/install-packages.sh benchmarks
 	Tests/Benchmarks/bench.py $(OVM) --json .build/bench.json
 	Tests/Benchmarks/placement.py --json .build/bench-placement.json
 	Tests/Benchmarks/failover.sh $(OVM) 50
+	Deploy/install-packages.sh chaos
+	Tests/Benchmarks/availability.py $(OVM) --json .build/bench-availability.json
 	Tests/Benchmarks/hostile-clients.sh $(OVM)
 	Tests/Benchmarks/routes.py $(OVM) --json .build/bench-routes.json
 	Tests/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
@@ -144,6 +146,14 @@ bench-xen: release ## Measure starts, stops and migrations with ovm and with xl,
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/bench.sh $(OVM)
 	Tests/XenLab/bench-disks.sh $(OVM)
+
+chaos: release ## Kill, stop and cut off real agents and holders, then judge the history (DURATION=600 SEED=7 SERVERS=3 PROFILE=fast)
+	Deploy/install-packages.sh chaos
+	Tests/Chaos/chaos.py $(OVM) --history .build/chaos-history.jsonl $(if $(DURATION),--duration $(DURATION)) \
+	  $(if $(SEED),--seed $(SEED)) $(if $(SERVERS),--servers $(SERVERS)) $(if $(PROFILE),--profile $(PROFILE))
+
+test-judge: ## Test the judge of `make chaos` with planted faults (a second)
+	python3 Tests/Chaos/test_judge.py
 
 soak: deps ## Kill agents under load, and check that no acknowledged write is lost (KILLS=2000)
 	$(BUILD_TESTS)

@@ -129,7 +129,7 @@ let adapters: [Target] = [
     module("ConsoleStreams", layer: "Adapters", mayImport: ["AgentPorts", "OpenSSLTransport", "NIOCore", "NIOWebSocket"]),
     module(
         "SimulatedHost", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "AgentCore", "VMConfigFile", "ConsoleStreams", "NIOCore", "NIOPosix"]),
+        mayImport: ["AgentPorts", "PoolModel", "AgentCore", "Leases", "VMConfigFile", "ConsoleStreams", "NIOCore", "NIOPosix"]),
     module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
     module("PrometheusMetrics", layer: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
     module("UsageRecords", layer: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
@@ -245,7 +245,7 @@ let testTargets: [Target] = [
         of: "SQLiteStorage",
         alsoImport: ["AgentPorts", "PrometheusMetrics", "PoolModel", "RaftCore", "AgentCore", "CSQLite"]),
     tests(of: "ConsoleStreams", alsoImport: ["AgentPorts", "NIOCore", "NIOEmbedded"]),
-    tests(of: "SimulatedHost", alsoImport: ["AgentPorts", "PoolModel", "AgentCore"]),
+    tests(of: "SimulatedHost", alsoImport: ["AgentPorts", "Leases", "PoolModel", "AgentCore"]),
     tests(of: "ServerEnvironment", alsoImport: ["AgentPorts", "AgentCore", "PoolModel"]),
     tests(of: "PrometheusMetrics", alsoImport: ["AgentPorts", "CoreMetrics"]),
     tests(of: "UsageRecords", alsoImport: ["AgentCore", "AgentPorts", "PoolModel"]),

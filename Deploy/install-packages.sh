@@ -28,12 +28,14 @@ case $purpose in
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 nginx curl qemu-utils bubblewrap xfsprogs) ;;
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
+  # For Tests/Chaos, which gives each server a network namespace.
+  chaos) packages=(python3 iproute2 nftables util-linux) ;;
   # For programs that install-schemathesis.sh takes from PyPI.
   python) packages=(python3-venv) ;;
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program pages types model package servers laboratory benchmarks peers python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program pages types model package servers laboratory benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

@@ -67,12 +67,16 @@ def needless_harm(history):
             guests.discard(domain)
         elif kind == "stopped" and domain in guests and server not in may_end:
             yield "needless-end", event["at"], f"{server} destroyed the domain of {event['name']} without need."
+        elif kind == "booted" and server not in may_end and any(guest[0] == server for guest in guests):
+            yield "needless-reset", event["at"], f"{server} rebooted with its domains without need."
         elif kind == "reset" and server not in may_end:
             yield "needless-reset", event["at"], f"The watchdog reset {server} without need."
         elif kind == "barred" and server not in may_freeze and any(guest[:2] == domain[:2] for guest in guests):
             yield "needless-freeze", event["at"], f"{server} froze its domains without need."
         if kind == "stopped":
             guests.discard(domain)
+        elif kind == "booted":
+            guests = {guest for guest in guests if guest[0] != server}
 
 
 def failures(history):

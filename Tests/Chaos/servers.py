@@ -88,6 +88,9 @@ class Server:
         for folder in (self.records, self.data):
             open(f"{folder}/journal.jsonl", "w").close()
         run("mount", "--bind", f"{self.records}/journal.jsonl", f"{self.data}/journal.jsonl")
+        # On a real server, this folder is in /run.
+        os.makedirs(f"{self.data}/holder", exist_ok=True)
+        run("mount", "-t", "tmpfs", "-o", "mode=700", "run", f"{self.data}/holder")
         self.power_on()
 
     def journal(self):
@@ -258,7 +261,7 @@ class Site:
         return sorted(self.events + domains, key=lambda event: event["at"])
 
     def set_profile(self, profile):
-        self.ovm("pool", "set", "--lease", profile)
+        self.ovm("pool", "set", "--ha-lease", profile)
         self.lease, self.fence = PROFILES[profile]
 
     # Asking the pool
@@ -328,7 +331,7 @@ class Site:
 
 
 def is_protected_and_running(machine):
-    return machine["status"] == "Running" and machine.get("protection", {}).get("status") == "on"
+    return machine["status"] == "Running" and machine.get("protection", {}).get("status") == "protected"
 
 
 def running_on(server):

@@ -48,7 +48,7 @@ struct DemoTests {
         let late = try scene.run("vm", "ls", "--pool", "\(folder)/pool.json")
 
         #expect(late.status == 3 && late.errors.contains("start a new demo with `ovm pool demo --dir \(folder)`"), "\(late.errors)")
-        #expect(running.count == 6)
+        #expect(running.count == 9)
         #expect(file.servers.map(\.name) == ["alpha", "bravo", "charlie"])
         #expect(file.servers.map(\.data) == ["alpha", "bravo", "charlie"].map { "\(folder)/\($0)" })
         #expect(file.servers.allSatisfy { server in server.pid.map { running.contains("\($0)") } ?? false })
@@ -57,7 +57,7 @@ struct DemoTests {
         #expect(Set(ports).count == 6 && ports.allSatisfy { $0 < ephemeral }, "\(addresses)")
         #expect(machines.output.split(separator: "\n") == ["build-agent-3", "edge-router", "erp-db01", "web01", "win2003"])
         #expect(again.isOneSentenceOfEach && again.errors.contains("A demo already runs in"), "\(again.errors)")
-        #expect(stopped.status == 0 && stopped.output == "Stopped 6 processes.\n", "\(stopped.errors)")
+        #expect(stopped.status == 0 && stopped.output == "Stopped 9 processes.\n", "\(stopped.errors)")
         #expect(try processes().isEmpty)
     }
 

@@ -10,10 +10,12 @@ final class KilledPool {
     let file: PoolFile
     private var agents: [String: Process] = [:]
 
-    init(servers: Int) throws {
+    /// - Parameter hasHolders: false if a killed agent shall be the only sign of life of its server.
+    init(servers: Int, hasHolders: Bool = false) throws {
         scene = try ProgramScene()
         folder = "\(scene.folder)/d"
-        let made = try scene.run("pool", "demo", "--dir", folder, "--servers", "\(servers)", "--detach")
+        let made = try scene.run(
+            ["pool", "demo", "--dir", folder, "--servers", "\(servers)", "--detach"] + (hasHolders ? [] : ["--without-holders"]))
         try #require(made.status == 0, "\(made.output)\(made.errors)")
         file = try PoolFile(path: "\(folder)/pool.json")
         for server in file.servers {

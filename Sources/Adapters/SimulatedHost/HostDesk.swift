@@ -14,6 +14,12 @@ final class HostDesk {
     /// The reason why the host can no longer be served.
     private(set) var failure: SimulatedHostError?
 
+    /// Whether the watchdog or a reboot has ended this boot.
+    private(set) var isReset = false
+
+    private let folder: SimulatedHostFolder
+    /// The connection that has asked for a reboot.
+    private var rebooter: HostConnection?
     private var model: SimulatedHostModel
     private let hardware: UniqueIdentifier
     private let journal: HostJournal
@@ -30,10 +36,11 @@ final class HostDesk {
     private var hasEnded = false
 
     init(
-        model: SimulatedHostModel, hardware: UniqueIdentifier, journal: HostJournal, savedStates: HostSavedStates, eventLoop: any EventLoop
+        model: SimulatedHostModel, folder: SimulatedHostFolder, journal: HostJournal, savedStates: HostSavedStates, eventLoop: any EventLoop
     ) {
         self.model = model
-        self.hardware = hardware
+        self.folder = folder
+        hardware = folder.hardware
         self.journal = journal
         self.savedStates = savedStates
         self.eventLoop = eventLoop
@@ -54,6 +61,7 @@ final class HostDesk {
     /// Removes a closed connection. Its operations continue, as on Xen. Only migrations are cancelled, because they need the agent.
     func forget(_ connection: HostConnection) {
         connections[ObjectIdentifier(connection)] = nil
+        if rebooter === connection { endBoot() }
         consoles.forget(connection)
         cancelMoves(of: connection)
         waiting = waiting.filter { $0.value.connection !== connection }
@@ -71,6 +79,13 @@ final class HostDesk {
         for id in operations(of: connection) { model.cancel(id, now: HostClock.now()) }
     }
 
+    /// Closes the listener, so that the server returns.
+    private func endBoot() {
+        guard !hasEnded else { return }
+        (isReset, hasEnded) = (true, true)
+        listener?.close(promise: nil)
+    }
+
     /// Stops the host. Its domains end with the process or, in a test, with this object.
     ///
     /// - Returns: the reason if the host failed, or nil if it was stopped on request.
@@ -79,7 +94,7 @@ final class HostDesk {
         timer?.cancel()
         timer = nil
         for connection in connections.values { connection.close() }
-        listener = nil
+        (listener, rebooter) = (nil, nil)
         return failure
     }
 
@@ -87,7 +102,7 @@ final class HostDesk {
 
     func receive(_ request: HostRequest, from connection: HostConnection) throws(DocumentFault) {
         settle()
-        guard failure == nil else { throw DocumentFault("the host has ended") }
+        guard failure == nil, !hasEnded else { throw DocumentFault("the host has ended") }
         switch request.call {
         case .subscribe:
             connection.isSubscribed = true
@@ -117,6 +132,15 @@ final class HostDesk {
             cancelMoves(of: connection)
             connection.answer(request.id, .moved)
             settle(mayHaveChanged: true)
+        case .hold(let call):
+            let isDone = model.perform(call, now: HostClock.now())
+            settle()
+            connection.answer(request.id, .held(isDone: isDone))
+        case .reboot:
+            rebooter = connection
+            let desk = NIOLoopBound(self, eventLoop: eventLoop)
+            eventLoop.scheduleTask(in: .seconds(10)) { desk.value.endBoot() }
+            connection.answer(request.id, .rebooting)
         case .control(let control):
             let refusal = model.control(control, now: HostClock.now())
             settle(mayHaveChanged: refusal == nil)
@@ -151,6 +175,7 @@ final class HostDesk {
                 try journal.append(event)
                 if case .dumped(let path) = event.kind { try DumpMarker.write(event, to: path) }
                 try savedStates.carryOut(event)
+                try folder.noteBar(after: event.kind)
                 consoles.note(event)
             }
         } catch {
@@ -158,6 +183,7 @@ final class HostDesk {
             listener?.close(promise: nil)
             return
         }
+        for case .event(let event) in changes where event.kind == .reset { return endBoot() }
         for case .sent(let id, let domain) in changes { travelling[id] = domain }
         for case .completed(let id, let result) in changes { answer(id, result) }
         if mayHaveChanged || !changes.isEmpty {

@@ -31,6 +31,9 @@ enum HostCall: Codable, Sendable {
     case consoleLog(machine: UInt64)
     /// Deletes the logs of domains that have gone.
     case deleteLogs(machines: [UInt64])
+    case hold(HolderCall)
+    /// The host ends its boot when this connection closes, or after 10 s. So the agent can end in order.
+    case reboot
 }
 
 /// An answer or a notification of a served host, as one line of JSON.
@@ -64,6 +67,8 @@ enum HostReply: Codable, Sendable {
     /// The end of the log, or nil if no domain of this machine is known.
     case consoleLog(Data?)
     case logsDeleted
+    case held(isDone: Bool)
+    case rebooting
 }
 
 /// Reads and writes lines of JSON.

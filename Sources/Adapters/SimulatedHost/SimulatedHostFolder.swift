@@ -18,6 +18,22 @@ package struct SimulatedHostFolder: Hashable, Sendable {
     package var dumps: String { "\(path)/dump" }
     package var lock: String { "\(path)/simulated.lock" }
 
+    /// Exists while the holder bars the server from the storage.
+    private var bar: String { "\(path)/barred" }
+
+    /// Whether the server can read and write the slots. A test takes the storage away by creating the file `storage-cut`.
+    package var reachesStorage: Bool { access("\(path)/storage-cut", F_OK) != 0 && access(bar, F_OK) != 0 }
+
+    /// Shows the bar to the other processes of the server.
+    func noteBar(after event: SimulatedHostEventKind) throws(SimulatedHostError) {
+        if event == .barred, mknod(bar, S_IFREG | 0o600, 0) != 0, errno != EEXIST {
+            throw .system(operation: "create", path: bar, code: errno)
+        }
+        if event == .unbarred || event == .booted, unlink(bar) != 0, errno != ENOENT {
+            throw .system(operation: "remove", path: bar, code: errno)
+        }
+    }
+
     /// Throws an error if other users can access the folder, or if the socket path is too long.
     func requireUsable() throws(SimulatedHostError) {
         guard socket.utf8.count <= SimulatedHostLimits.socketPathBytes else { throw .socketPathTooLong(path: socket) }
@@ -49,13 +65,28 @@ package struct SimulatedHostFolder: Hashable, Sendable {
         guard descriptor.number >= 0 else { throw .system(operation: "create", path: draft, code: errno) }
         // On Linux, the file gets the mode of the descriptor. So other users can never connect, not even for a moment.
         guard fchmod(descriptor.number, 0o600) == 0 else { throw .system(operation: "set the permissions of", path: draft, code: errno) }
-        try bind(descriptor.number, to: draft)
+        guard try call(Glibc.bind, descriptor, draft) else { throw .system(operation: "bind", path: draft, code: errno) }
         guard Glibc.listen(descriptor.number, 16) == 0 else { throw .system(operation: "listen on", path: draft, code: errno) }
         guard rename(draft, socket) == 0 else { throw .system(operation: "rename", path: draft, code: errno) }
         return descriptor
     }
 
-    private func bind(_ descriptor: Int32, to path: String) throws(SimulatedHostError) {
+    /// Returns a blocking connection to the host. The attempts are 50 ms apart.
+    func connect(attempts: Int) throws(SimulatedHostError) -> OwnedDescriptor {
+        let descriptor = OwnedDescriptor(Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0))
+        var code = errno
+        for _ in 0..<attempts {
+            if try call(Glibc.connect, descriptor, socket) { return descriptor }
+            code = errno
+            usleep(50_000)
+        }
+        throw .system(operation: "accept connections on", path: socket, code: code)
+    }
+
+    /// Calls bind(2) or connect(2). After a failure, `errno` has the reason.
+    private func call(
+        _ function: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32, _ descriptor: OwnedDescriptor, _ path: String
+    ) throws(SimulatedHostError) -> Bool {
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         let isFitting = withUnsafeMutableBytes(of: &address.sun_path) { room in
@@ -64,12 +95,11 @@ package struct SimulatedHostFolder: Hashable, Sendable {
             return true
         }
         guard isFitting else { throw .socketPathTooLong(path: path) }
-        let result = withUnsafePointer(to: &address) { pointer in
+        return withUnsafePointer(to: &address) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                Glibc.bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+                function(descriptor.number, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
             }
         }
-        guard result == 0 else { throw .system(operation: "bind", path: path, code: errno) }
     }
 
     /// Deletes the socket file, so that no client waits for a host that has ended.

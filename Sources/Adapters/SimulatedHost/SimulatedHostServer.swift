@@ -17,11 +17,13 @@ package struct SimulatedHostServer: Sendable {
         self.eventLoop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     }
 
-    /// Serves until the task is cancelled.
+    /// Serves one boot of the host, or until the task is cancelled.
     ///
     /// - Parameter onServing: called with the identifier of this boot, once the socket accepts connections.
+    /// - Returns: true if the watchdog or a reboot has ended the boot. The caller then ends the agent and the holder, and may run again.
     /// - Throws: an error if the host cannot be served, or if its journal can no longer be written.
-    package func run(onServing: @Sendable (UniqueIdentifier) -> Void = { _ in }) async throws(SimulatedHostError) {
+    @discardableResult
+    package func run(onServing: @Sendable (UniqueIdentifier) -> Void = { _ in }) async throws(SimulatedHostError) -> Bool {
         try folder.requireUsable()
         let lock = try folder.takeLock()
         defer { withExtendedLifetime(lock) {} }
@@ -34,21 +36,20 @@ package struct SimulatedHostServer: Sendable {
             savedStateFolder: folder.savedStates, now: HostClock.now())
         let socket = try folder.listen()
         defer { folder.removeSocket() }
-        try await serve(model, settings, journal, socket, boot: boot, onServing)
+        return try await serve(model, settings, journal, socket, boot: boot, onServing)
     }
 
     private func serve(
         _ model: SimulatedHostModel, _ settings: SimulatedHostSettings, _ journal: HostJournal, _ socket: OwnedDescriptor,
         boot: UniqueIdentifier, _ onServing: @Sendable (UniqueIdentifier) -> Void
-    ) async throws(SimulatedHostError) {
-        let loop = eventLoop
-        let (hardware, folder) = (folder.hardware, folder)
-        let outcome: Result<SimulatedHostError?, any Error>
+    ) async throws(SimulatedHostError) -> Bool {
+        let (loop, folder) = (eventLoop, folder)
+        let outcome: Result<(SimulatedHostError?, isReset: Bool), any Error>
         do {
             let (desk, channel) = try await loop.flatSubmit { () -> EventLoopFuture<(NIOLoopBound<HostDesk>, any Channel)> in
                 let desk = NIOLoopBound(
                     HostDesk(
-                        model: model, hardware: hardware, journal: journal,
+                        model: model, folder: folder, journal: journal,
                         savedStates: HostSavedStates(folder, shared: settings.sharedFolder),
                         eventLoop: loop), eventLoop: loop)
                 desk.value.settle()
@@ -64,13 +65,13 @@ package struct SimulatedHostServer: Sendable {
             } onCancel: {
                 channel.close(promise: nil)
             }
-            outcome = .success(try await loop.submit { desk.value.end() }.get())
+            outcome = .success(try await loop.submit { (desk.value.end(), desk.value.isReset) }.get())
         } catch {
             outcome = .failure(error)
         }
         switch outcome {
-        case .success(nil): return
-        case .success(.some(let failure)): throw failure
+        case .success((nil, let isReset)): return isReset
+        case .success((let failure?, _)): throw failure
         case .failure(let error): throw .system(operation: "serve", path: folder.socket, code: (error as? IOError)?.errnoCode ?? EIO)
         }
     }

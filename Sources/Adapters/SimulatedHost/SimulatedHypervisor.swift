@@ -125,6 +125,11 @@ package final class SimulatedHypervisor: HypervisorPort {
         }
     }
 
+    /// Asks for a reboot. The host ends its boot when this client closes, or after 10 s.
+    package func reboot() async throws(HypervisorError) {
+        guard case .rebooting = try await look(.reboot) else { throw Self.mismatch }
+    }
+
     // MARK: Tests and tools
 
     /// Applies an external action to the host.

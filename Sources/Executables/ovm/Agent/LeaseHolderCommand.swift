@@ -5,6 +5,7 @@ import LeaseDevices
 import Logging
 import PoolModel
 import ServerEnvironment
+import SimulatedHost
 import SystemBasics
 import UnixSignals
 import XenAdapter
@@ -81,7 +82,11 @@ struct LeaseHolderCommand: AsyncParsableCommand {
     private static func server(
         _ configuration: AgentConfiguration?, _ directory: DataDirectory, _ logger: Logger
     ) throws -> (host: any HolderHost, slots: SlotDevice, boot: UniqueIdentifier) {
-        guard configuration?.hypervisor != .simulated else { throw ValidationError("Only a server with Xen needs a lease holder.") }
+        if configuration?.hypervisor == .simulated {
+            let folder = SimulatedHostFolder(directory.path)
+            let host = try SimulatedHolderHost(folder: folder) { _exit(0) }
+            return (host, SlotDevice(isReachable: { folder.reachesStorage }), host.boot)
+        }
         if !HolderProcess.takePriority() { logger.warning("The lease holder has no locked memory or no real-time priority.") }
         let ports = [configuration?.peerAddress, configuration?.apiAddress].compactMap {
             $0?.split(separator: ":").last.flatMap { Int($0) }

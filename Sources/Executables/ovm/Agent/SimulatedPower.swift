@@ -14,6 +14,7 @@ struct SimulatedPower: PowerPort {
     func rebootReasons() async -> [RebootReason] { SystemFile.exists(mark) ? [.packages] : [] }
 
     func reboot() async -> String? {
+        do { try await host.reboot() } catch { return error.message }
         unlink(mark)
         // The host waits for the end of the agent, as systemd does.
         kill(getpid(), SIGUSR1)

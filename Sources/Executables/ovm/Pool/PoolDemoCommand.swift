@@ -18,6 +18,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
             The demonstration creates a pool with several servers and a repository for disks, and starts some virtual machines. To show a \
             failover, the demo then kills and restarts the master's agent. The pool keeps running until you press Ctrl-C.
 
+              ovm pool demo --power-cut
               ovm pool demo --servers 5 --detach
               ovm pool demo --stop
             """)
@@ -37,7 +38,16 @@ struct PoolDemoCommand: AsyncParsableCommand {
     @Flag(help: "Stop the pool that --detach has left running.")
     var stop = false
 
+    @Flag(help: "Also cut the power of a server, and show how its virtual machines start on the others.")
+    var powerCut = false
+
+    @Flag(help: "Run no lease holders. The pool then protects no virtual machine.")
+    var withoutHolders = false
+
     func validate() throws {
+        guard !powerCut || (servers >= 3 && !withoutHolders) else {
+            throw ValidationError("--power-cut needs at least 3 servers, with their lease holders.")
+        }
         guard [once, detach, stop].filter({ $0 }).count <= 1 else { throw ValidationError("Use only one of --once, --detach and --stop.") }
     }
 
@@ -48,8 +58,9 @@ struct PoolDemoCommand: AsyncParsableCommand {
                 print("Stopped \(try await DemoStop.run(folder: folder)) processes.")
                 return
             }
-            let settings = try DemoSettings(servers: servers, folder: folder, executable: try Self.ownPath())
-            try await untilSignalled { try await show(settings) }
+            var settings = try DemoSettings(servers: servers, folder: folder, executable: try Self.ownPath())
+            (settings.cutsPower, settings.hasHolders) = (powerCut, !withoutHolders)
+            try await untilSignalled { [settings] in try await show(settings) }
         } catch {
             throw Refusal.exit(with: error)
         }
@@ -114,7 +125,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
         }
     }
 
-    private static func ownPath() throws -> String {
+    static func ownPath() throws -> String {
         try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     }
 }

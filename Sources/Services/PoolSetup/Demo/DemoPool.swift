@@ -68,12 +68,10 @@ package final class DemoPool {
 
     /// Stops all processes that this demonstration has started.
     package func endProcesses() async {
-        let processes = servers.flatMap { [$0.agent, $0.host] }.compactMap { $0 }
-        for server in servers { server.agent?.send(SIGTERM) }
-        await DemoStop.wait(for: servers.compactMap { server in server.agent.map { ($0, server.directory.path) } }, seconds: 8)
-        for process in processes { process.send(SIGKILL) }
-        await DemoStop.wait(for: servers.compactMap { server in server.host.map { ($0, server.directory.path) } }, seconds: 5)
-        for process in processes { process.reap() }
+        // A demonstration that was refused has no servers, and the processes in its folder belong to another one.
+        guard !servers.isEmpty else { return }
+        await DemoStop.end(folder: settings.folder)
+        for server in servers { server.processes.forEach { $0.reap() } }
     }
 
     // MARK: Asking the pool

@@ -2,7 +2,7 @@ import APIDocuments
 import FoundationEssentials
 import ServerEnvironment
 
-/// One server of the demonstration: its agent and its simulated host.
+/// One server of the demonstration: its agent, its lease holder and its simulated host.
 struct DemoServer: Sendable {
     let name: String
     let directory: DataDirectory
@@ -10,6 +10,9 @@ struct DemoServer: Sendable {
     let query: NetworkAddress
     var host: ChildProcess?
     var agent: ChildProcess?
+    var holder: ChildProcess?
+
+    var processes: [ChildProcess] { [host, holder, agent].compactMap { $0 } }
 
     static let names = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot", "golf", "hotel", "india"]
 
@@ -36,7 +39,8 @@ struct DemoServer: Sendable {
             try directory.write(Array("{ \"sharedFolder\": \(Self.quoted(shared)) }\n".utf8), to: directory.simulatedFile)
         }
         host = try ChildProcess.start(
-            executable: executable, arguments: ["simulated-host", "--data", directory.path], log: "\(directory.path)/simulated-host.log")
+            executable: executable, arguments: ["simulated-host", "--services", "--data", directory.path],
+            log: "\(directory.path)/simulated-host.log")
     }
 
     /// Encodes a text as JSON.
@@ -45,7 +49,10 @@ struct DemoServer: Sendable {
     }
 
     mutating func startAgent(_ executable: String) throws(EnvironmentError) {
-        agent = try ChildProcess.start(
-            executable: executable, arguments: ["agent", "run", "--data", directory.path], log: "\(directory.path)/agent.log")
+        agent = try SimulatedServices(directory: directory, executable: executable).startAgent()
+    }
+
+    mutating func startHolder(_ executable: String) throws(EnvironmentError) {
+        holder = try SimulatedServices(directory: directory, executable: executable).startHolder()
     }
 }

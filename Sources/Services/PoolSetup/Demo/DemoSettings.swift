@@ -8,6 +8,9 @@ package struct DemoSettings: Sendable {
     package let executable: String
     package var isOnce = false
     package var isDetached = false
+    package var hasHolders = true
+    /// Whether the demonstration cuts the power of a server. That needs three servers with holders.
+    package var cutsPower = false
 
     package static let serverCounts = 1...9
 

@@ -9,33 +9,47 @@ package enum DemoStop {
     /// Whether an agent of this folder's demonstration is running.
     static func isRunning(folder: String) -> Bool { !agents(in: folder).isEmpty }
 
-    /// Stops the agents normally, then kills their hosts, as a power failure would.
+    /// Stops the agents normally, then kills their hosts and holders, as a power failure would.
     ///
     /// - Returns: the number of stopped processes.
     package static func run(folder: String) async throws -> Int {
         guard FileManager.default.fileExists(atPath: "\(folder)/\(DemoPool.markerName)") else {
             throw DemoError("There is no demo in \(folder). Use the same --dir that you started the demo with.")
         }
+        return await end(folder: folder)
+    }
+
+    @discardableResult
+    static func end(folder: String) async -> Int {
         let found = agents(in: folder)
         for (agent, _) in found { agent.send(SIGTERM) }
         await wait(for: found, seconds: 8)
-        let hosts = processes(in: folder, matching: "simulated-host")
-        for (process, _) in hosts + agents(in: folder) { process.send(SIGKILL) }
-        await wait(for: hosts, seconds: 5)
-        return found.count + hosts.count
+        // The hosts end first, because a host that is reset starts its agent and its holder again.
+        var killed: [(ChildProcess, String)] = []
+        for verb in ["simulated-host", "lease-holder", "agent"] {
+            let running = processes(in: folder, matching: verb)
+            for (process, _) in running { process.send(SIGKILL) }
+            killed += running
+        }
+        await wait(for: killed, seconds: 5)
+        return Set((found + killed).map(\.0)).count
     }
 
     private static func agents(in folder: String) -> [(ChildProcess, String)] { processes(in: folder, matching: "agent") }
 
-    /// Finds the processes with a data directory below the folder. They are identified by their arguments, because a process number can be
-    /// reused.
     private static func processes(in folder: String, matching verb: String) -> [(ChildProcess, String)] {
+        processes(with: DemoServer.names.map { "\(folder)/\($0)" }, matching: verb)
+    }
+
+    /// Finds the processes with one of these data directories. They are identified by their arguments, because a process number can be
+    /// reused.
+    static func processes(with directories: [String], matching verb: String) -> [(ChildProcess, String)] {
         let entries: [String]
         do { entries = try FileManager.default.contentsOfDirectory(atPath: "/proc") } catch { return [] }
         return entries.compactMap { Int32($0) }.compactMap { pid in
             let process = ChildProcess(pid: pid)
             guard process.isRunning(with: verb) else { return nil }
-            let directory = DemoServer.names.map { "\(folder)/\($0)" }.first { process.isRunning(with: $0) }
+            let directory = directories.first { process.isRunning(with: $0) }
             return directory.map { (process, $0) }
         }
     }

@@ -35,12 +35,13 @@ extension DemoPool {
         say("  pool \(pool), Server Pool Master \(master)")
     }
 
-    private func startProcesses(_ number: Int) async throws {
+    func startProcesses(_ number: Int) async throws {
         try servers[number].startHost(settings.executable)
         let socket = servers[number].directory.simulatedSocket
         _ = try await wait(for: "the simulated host of \(servers[number].name)") {
             FileManager.default.fileExists(atPath: socket) ? true : nil
         }
+        if settings.hasHolders { try servers[number].startHolder(settings.executable) }
         try servers[number].startAgent(settings.executable)
     }
 
