@@ -151,6 +151,13 @@ package final class VolumeStorage: VolumePort {
         } catch { throw error.failure }
     }
 
+    package func probe(_ place: RepositoryPlace) async throws(VolumeError) {
+        guard let engine = engine(for: place) as? FolderEngine else { return }
+        do throws(StorageStop) {
+            try await resolvers.ask(within: Self.listTime) { () throws(StorageStop) in try FolderProbe.run(in: try engine.openRoot()) }
+        } catch { throw error.failure }
+    }
+
     package func targets(of paths: [String], on server: ServerID) async throws(VolumeError) -> [String: DiskTarget] {
         guard !paths.isEmpty else { return [:] }
         do throws(StorageStop) {

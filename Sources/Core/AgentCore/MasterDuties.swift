@@ -69,6 +69,8 @@ extension Agent {
         state.servers.values.allSatisfy { server in
             // All but the first need an operator.
             if server.isRemoved || server.death != nil || server.blockedReason != nil || server.mustJoinAgain { return true }
+            // The protected machines of a fenced server are free, so nobody waits for its return.
+            if server.lease.fence != nil { return true }
             guard server.id != identity.server else { return session.number != nil }
             let silence = duties.silence(of: server.id, at: now.monotonic)
             guard silence < settings.starts.timeout else { return true }

@@ -17,6 +17,18 @@ struct StartSchedule: Sendable {
         let noticed: MonotonicInstant
     }
 
+    /// The place of a machine within its order. Those of a fenced server come first, the largest first, as in the check for room.
+    private struct Rank: Comparable, Sendable {
+        let weight: Int
+        let machine: VirtualMachineID
+
+        init(_ machine: VirtualMachine) {
+            (weight, self.machine) = (machine.awaitedStart?.isFailover == true ? -machine.requirements.memory.count : 0, machine.id)
+        }
+
+        static func < (left: Rank, right: Rank) -> Bool { (left.weight, left.machine) < (right.weight, right.machine) }
+    }
+
     private(set) var proposals: [Proposal] = []
     /// The machines that waited or were being started at the last look, by start order.
     private var awaited: [Int: Set<VirtualMachineID>] = [:]
@@ -32,7 +44,9 @@ struct StartSchedule: Sendable {
     private var refused: Set<VirtualMachineID> = []
     private var reviewed = MonotonicInstant.zero
     /// The machine that was checked last, by start order. The next check continues after it, so that no machine is left out.
-    private var last: [Int: VirtualMachineID] = [:]
+    private var last: [Int: Rank] = [:]
+    /// The time at which the newest machine of a fenced server began to wait.
+    private var failoverBegan: MonotonicInstant?
 
     /// The number of pairs of a machine and a server that one look compares. A look must not hold up the agent.
     private static let comparisons = 256
@@ -54,6 +68,9 @@ struct StartSchedule: Sendable {
         }
         let isRoundOver = roundBegan.map { now - $0 >= limits.timeout } ?? true
         if isRoundOver, !current.subtracting(present[AwaitedStart.orderOfNew] ?? []).isSubset(of: former) { roundBegan = now }
+        if current.subtracting(former).contains(where: { state.machines[$0]?.awaitedStart?.isFailover == true }) {
+            (failoverBegan, last) = (now, [:])
+        }
         awaited = present
     }
 
@@ -75,7 +92,9 @@ struct StartSchedule: Sendable {
             reviewed = now
             refused = []
         }
-        let isRoundOpen = roundBegan.map { now - $0 < limits.timeout } ?? false
+        // Before FENCED the pool has waited for the missing servers already, and has reached the storage.
+        let isFailover = failoverBegan.map { now - $0 < limits.timeout } ?? false
+        let isRoundOpen = !isFailover && roundBegan.map { now - $0 < limits.timeout } ?? false
         let areServersBack = completeSince.map { now - $0 >= limits.settling } ?? false
         var planned: [ServerID: Int] = [:]
         var checks = max(4, Self.comparisons / max(1, state.servers.count))
@@ -125,14 +144,26 @@ struct StartSchedule: Sendable {
         at now: MonotonicInstant, _ limits: StartLimits
     ) -> Bool {
         var open: [VirtualMachine] = []
-        for machine in waiting where !refused.contains(machine.id) && !isPausing(machine, at: now, limits) { open.append(machine) }
-        let next = open.firstIndex { $0.id > last[order] ?? VirtualMachineID(0) } ?? 0
+        for machine in waiting where !refused.contains(machine.id) {
+            if machine.awaitedStart?.isFailover == true || !isPausing(machine, at: now, limits) { open.append(machine) }
+        }
+        open.sort { Rank($0) < Rank($1) }
+        let next = last[order].flatMap { last in open.firstIndex { Rank($0) > last } } ?? 0
         var mayStart = false
         for machine in open[next...] + open[..<next] {
             guard checks > 0 else { return mayStart }
             checks -= 1
-            last[order] = machine.id
-            switch state.outlook(ofStarting: machine, planned: planned) {
+            let outlook = state.outlook(ofStarting: machine, planned: planned)
+            // After a failed start, the machine of a fenced server goes to the next server at once. It pauses only before a repetition.
+            if case .ready(let server) = outlook, machine.awaitedStart?.failures.contains(where: { $0.server == server }) == true,
+                isPausing(machine, at: now, limits)
+            {
+                last[order] = Rank(machine)
+                continue
+            }
+            // A small machine must not overtake a large one that can start.
+            if machine.awaitedStart?.isFailover != true || outlook == .impossible { last[order] = Rank(machine) }
+            switch outlook {
             case .ready(let server):
                 planned[server, default: 0] += 1
                 proposals.append(Proposal(machine: machine.id, epoch: machine.epoch))

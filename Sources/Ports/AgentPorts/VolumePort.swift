@@ -45,6 +45,12 @@ package protocol VolumePort: Sendable {
     /// Writes descriptions to the disk. A nil text deletes one. Names have only `[a-z0-9.-]`.
     func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError)
 
+    /// Writes a block to a folder repository, and reads it back past this server's cache. Storage that is stalled may still hold the
+    /// writes of a fenced server.
+    ///
+    /// - Throws: an error if the storage does not answer within a minute, or answers wrongly.
+    func probe(_ place: RepositoryPlace) async throws(VolumeError)
+
     /// Finds out where absolute paths lead on this server. Paths that lead nowhere are left out.
     ///
     /// - Throws: an error if it cannot tell, for example because a file server does not answer.
@@ -54,6 +60,8 @@ package protocol VolumePort: Sendable {
 // Storage that only tests use needs none of these.
 extension VolumePort {
     package func keepUploads() {}
+
+    package func probe(_ place: RepositoryPlace) async throws(VolumeError) {}
 
     package func bin(of place: RepositoryPlace) async throws(VolumeError) -> [BinEntry] { [] }
 

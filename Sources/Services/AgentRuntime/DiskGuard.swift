@@ -37,13 +37,27 @@ struct DiskGuard: Sendable {
     private func claimDisks(of operation: DomainOperation) async throws(VolumeError) {
         switch operation {
         case .createPaused(let specification) where !specification.requirements.disks.isEmpty:
-            try await claim(specification.requirements.disks, of: specification.ownership.machine, in: try await state())
+            let state = try await state()
+            try await probeRepositories(of: specification, in: state)
+            try await claim(specification.requirements.disks, of: specification.ownership.machine, in: state)
         case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
             let state = try await state()
             for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
                 try await claim(machine.openDisks.added(to: machine.requirements.disks), of: machine.id, in: state)
             }
         default: break
+        }
+    }
+
+    /// Storage first: in a pool with leases, a machine whose server was lost starts only on storage that has taken a newer write.
+    private func probeRepositories(of specification: DomainSpecification, in state: PoolState) async throws(VolumeError) {
+        guard state.leaseTerms != nil, let machine = state.machines[specification.ownership.machine], machine.awaitedStart != nil,
+            machine.lastServer != nil
+        else { return }
+        let written = specification.requirements.disks.filter(\.access.isWritten).map(\.path)
+        for place in state.repositories.values.map(\.place)
+        where place.kind == .folder && state.servers[server]?.sees(place.identity) == true {
+            if written.contains(where: { StoragePath.isBelow($0, place.location) }) { try await volumes.probe(place) }
         }
     }
 

@@ -24,6 +24,8 @@ struct RandomCommands {
         guard let machineName = VirtualMachineName(name), let machine = state.machine(named: machineName)?.id else {
             return .createMachine(Self.definition(name, memory: Mebibytes(1_024 * (1 + random.below(3))), &random))
         }
+        // A pool that never had leases takes no random number here, so that older seeds replay the same faults.
+        if state.settings.availability.termsChangedAt > .zero, random.happens(40_000) { return protection(of: machine) }
         switch random.below(28) {
         case 0..<10: return putTag(machine)
         case 10: return TagKey("key\(random.below(8))").map { .deleteTag(machine, key: $0) } ?? putTag(machine)
@@ -39,6 +41,20 @@ struct RandomCommands {
         case 20: return rule()
         case 21: return settingsChange()
         default: return operation(on: machine)
+        }
+    }
+
+    /// Usually changes the protection of a machine. Sometimes fences a server, or changes the terms of the leases.
+    private mutating func protection(of machine: VirtualMachineID) -> PoolCommand {
+        func change(_ change: AvailabilityChange) -> PoolCommand { .changeSettings(PoolSettingsChange(availability: change)) }
+        guard state.settings.availability.isOn else { return change(AvailabilityChange(isOn: true)) }
+        switch random.below(12) {
+        case 0: return change(AvailabilityChange(isOn: false))
+        case 1: return change(AvailabilityChange(leaseMilliseconds: 1_000 * (3 + random.below(8))))
+        case 2:
+            guard let server = random.choice(state.activeServers) else { fallthrough }
+            return .server(.numbered(server.id), .fence(server.session))
+        default: return .changeMachine(machine, MachineChange(protection: random.choice(ProtectionWish.allCases)))
         }
     }
 

@@ -59,6 +59,7 @@ export const ACTIONS = table({
   "cancel-task": { word: "Cancel task", danger: DISRUPTIVE, warning: "The unfinished work of the task is discarded." },
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
   "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },
+  fence: { word: "Fence", icon: "error", danger: DESTRUCTIVE },
   "declare-dead": { word: "Declare dead", icon: "error", danger: DESTRUCTIVE },
   detach: { word: "Detach", danger: DESTRUCTIVE },
   "delete-machine": deletion("", "The pool forgets the machine and its configuration. This cannot be undone."),

@@ -101,6 +101,7 @@ const SERVER_STATUSES = {
   joining: ["Joining", "busy", "busy"],
   blocked: ["Blocked", "error", "bad"],
   unreachable: ["Unreachable", "unknown", "bad"],
+  fenced: ["Fenced", "error", "bad"],
   dead: ["Declared dead", "error", "bad"],
 };
 /** @type {Record<API.Task["status"], string[]>} */

@@ -6,6 +6,13 @@ import { Button, Card, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
+import { PROTECTION_CHOICES, protectionNote } from "../components/protection.js";
+
+/** A pool with an older data format refuses the field, so it is sent only with a change. @param {API.Machine} machine @param {Form} form */
+function changedWish(machine, form) {
+  const wish = /** @type {API.ChangeMachine["protect"]} */ (form.get("protect"));
+  return wish === machine.protection?.setting ? undefined : wish;
+}
 
 /** @param {{ machine: API.Machine, view: PoolView, onClose: () => void }} props */
 function StartDialog({ machine, view, onClose }) {
@@ -19,6 +26,7 @@ function StartDialog({ machine, view, onClose }) {
           body: {
             preferredServers: form.getAll("server"),
             autostart: form.has("autostart"),
+            protect: changedWish(machine, form),
             startOrder: Number(form.get("order")),
             startDelaySeconds: Number(form.get("delay")),
           },
@@ -36,6 +44,12 @@ function StartDialog({ machine, view, onClose }) {
           />
         `)}
       </fieldset>
+      <${Field}
+        label="Restart elsewhere if its server fails"
+        name="protect"
+        value=${machine.protection?.setting}
+        options=${PROTECTION_CHOICES}
+      />
       <${Check} name="autostart" label="Start it again after its server was off" checked=${machine.autostart} />
       <${Field}
         label="Order, from 0 (first) to 9 (last)"
@@ -102,8 +116,12 @@ export function Placement({ machine, detail, view, canAct }) {
             <dd>${rules.length ? rules.join(", ") : "None"}</dd>
           </div>
           <div>
+            <dt>If its server fails</dt>
+            <dd>${protectionNote(machine, detail)}</dd>
+          </div>
+          <div>
             <dt>After its server was off</dt>
-            <dd>${machine.autostart ? `It starts again, in order ${machine.startOrder}` : "It stays off"}</dd>
+            <dd>${machine.autostart || machine.protection?.status === "protected" ? `It starts again, in order ${machine.startOrder}` : "It stays off"}</dd>
           </div>
         </dl>
       <//>

@@ -14,6 +14,7 @@ import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { protectionNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 import { TemplateDialog } from "../components/volume-parts.js";
@@ -37,7 +38,10 @@ function Unknown({ machine, view }) {
         <strong>Nobody knows whether ${machine.name} runs.</strong>
         <p>
           It was last on server <a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>
-          ${server && `, which is ${server.status}`}. It starts nowhere else, so that it never runs twice.
+          ${server && `, which is ${server.status}`}.${" "}
+          ${machine.protection?.status === "protected"
+            ? "It starts on another server as soon as the lease of that server has ended."
+            : "It starts nowhere else, so that it never runs twice."}
         </p>
         <ol>
           <li>Check whether the server is on.</li>
@@ -108,6 +112,7 @@ function StatusCard({ machine, view, canAct }) {
           ["Memory", size(machine.requirements.memoryMiB)],
           ["Virtual CPUs", machine.requirements.virtualCPUs],
           ["Type", machine.requirements.domainType.toUpperCase()],
+          ["Protection", view.pool?.highAvailability?.status === "on" && machine.server ? protectionNote(machine) : undefined],
           ["Owner", machine.owner],
           ["Group", machine.group],
           [

@@ -16,6 +16,7 @@ import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
 import { MemoryBar } from "../components/picture.js";
+import { FenceDialog, leaseNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 
@@ -280,6 +281,7 @@ export function ServerScreen({ name }) {
           label="More actions"
           items=${[
             ["Rename", "edit", () => setDialog("rename")],
+            server.lease?.protectedMachines > 0 && menuItem("fence", () => setDialog("fence")),
             !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),
           ]}
@@ -307,6 +309,7 @@ export function ServerScreen({ name }) {
           ["Memory", `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
           ["Virtual CPUs", `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
           ["Network", bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
+          ["Lease", leaseNote(server.lease)],
           ["Domains that the pool did not start", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
         ]}
       />
@@ -315,6 +318,7 @@ export function ServerScreen({ name }) {
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "rename" && html`<${RenameDialog} name=${name} list="/ui/servers" send=${rename} onClose=${() => setDialog(null)} />`}
+    ${dialog === "fence" && html`<${FenceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
   `;
 }

@@ -9,6 +9,7 @@ import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading 
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
+import { AvailabilityCard } from "../components/protection.js";
 import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
 
@@ -199,6 +200,7 @@ export function SettingsScreen() {
           />
         <//>
       `}
+      ${view.pool && html`<${AvailabilityCard} pool=${view.pool} canAct=${canAct} />`}
       <${JoinTokens} canAct=${canAct} index=${view.index} />
       <${CertificateCard} canAct=${canAct} index=${view.index} />
     </div>

@@ -1,9 +1,11 @@
 // The messages about high availability.
 extension Message {
+    package static let agentDownServerAlive = Message(code: "agent-down-server-alive")
     package static let availabilityIsOff = Message(code: "availability-is-off")
     package static let availabilitySwitched = Message(code: "availability-switched")
     package static let cannotProtect = Message(code: "cannot-protect")
     package static let diskPreventsProtection = Message(code: "disk-prevents-protection")
+    package static let fenceAwaited = Message(code: "fence-awaited")
     package static let fenceOrdered = Message(code: "fence-ordered")
     package static let holderChanged = Message(code: "holder-changed")
     package static let holderMissing = Message(code: "holder-missing")
@@ -23,6 +25,7 @@ extension Message {
     package static let protectionSet = Message(code: "protection-set")
     package static let renewalChanged = Message(code: "renewal-changed")
     package static let serverCannotBeFenced = Message(code: "server-cannot-be-fenced")
+    package static let serverIsFenced = Message(code: "server-is-fenced")
     package static let serverWasFenced = Message(code: "server-was-fenced")
     package static let slotDeviceInUse = Message(code: "slot-device-in-use")
     package static let slotDeviceNotShared = Message(code: "slot-device-not-shared")

@@ -28,6 +28,7 @@ package struct MachineDocument: PageElement {
     package var autostart: Bool
     package var startOrder: Int
     package var startDelaySeconds: Int
+    package var protection: MachineProtectionDocument?
     package var blockedReason: String?
     package var blockedRemedy: RemedyDocument?
     package var locked: Bool
@@ -90,6 +91,7 @@ package struct MachineDocument: PageElement {
             Field("autostart", "Whether the pool starts the machine again by itself after its server was off."),
             Field("startOrder", "The place in the sequence of automatic starts, 0 (first) to 9."),
             Field("startDelaySeconds", "The seconds from the automatic start of this machine until the next order begins."),
+            Field("protection", "The protection against the failure of its server."),
             Field("blockedReason", "The reason why the machine is off although it should run; absent for every other machine."),
             Field("blockedRemedy", "The advice that follows `blockedReason`. Absent if there is none."),
             Field("locked", "Whether the machine is locked. `operations` lists what it still allows."),

@@ -7,6 +7,7 @@ package struct CreateMachineRequest: APIObject {
     package var autostart: Bool?
     package var startOrder: Int?
     package var startDelaySeconds: Int?
+    package var protect: String?
     package var group: String?
     package var memoryMiB: Int?
     package var virtualCPUs: Int?
@@ -37,6 +38,7 @@ package struct CreateMachineRequest: APIObject {
             Field(
                 "startDelaySeconds", .whole(PoolLimits.startDelaySeconds),
                 "The time from the start of this machine until the next order begins, 0 to 600 seconds (default: 0)."),
+            Field("protect", .protectionWish, "Whether the machine starts elsewhere when its server fails (default: `auto`)."),
             Field("group", .groupName, "The name of the group that shares the machine (default: the only group of the caller)."),
             Field("memoryMiB", .memory, "The memory; from the template if absent."),
             Field("virtualCPUs", .virtualCPUs, "The number of virtual CPUs; from the template if absent, or else 1."),
@@ -95,6 +97,7 @@ package struct ChangeMachineRequest: APIObject {
     package var autostart: Bool?
     package var startOrder: Int?
     package var startDelaySeconds: Int?
+    package var protect: String?
     package var maximumMemoryMiB: Int?
     package var maximumVirtualCPUs: Int?
     package var bootOrder: String?
@@ -121,6 +124,9 @@ package struct ChangeMachineRequest: APIObject {
             Field(
                 "startDelaySeconds", .whole(PoolLimits.startDelaySeconds),
                 "The time from the start of this machine until the next order begins, 0 to 600 seconds."),
+            Field(
+                "protect", .protectionWish,
+                "Whether the machine starts elsewhere when its server fails. `on` is refused if a condition is not met."),
             Field("maximumMemoryMiB", .memory, "The limit up to which the memory can grow while the machine runs. Only while it is off."),
             Field(
                 "maximumVirtualCPUs", .virtualCPUs,

@@ -52,6 +52,7 @@ package struct PoolDocument: APIObject {
     package var settings: PoolSettingsDocument
     package var servers: ServerCountsDocument
     package var machines: MachineCountsDocument
+    package var highAvailability: AvailabilityDocument?
     package var capacity: ResourcesDocument
     package var free: ResourcesDocument
     package var blockedReasons: [String]?
@@ -67,6 +68,7 @@ package struct PoolDocument: APIObject {
             Field("settings", "The pool-wide settings."),
             Field("servers", "The numbers of its servers."),
             Field("machines", "The numbers of its virtual machines."),
+            Field("highAvailability", "The protection of virtual machines against the failure of a server."),
             Field("capacity", "The resources of all active servers together."),
             Field("free", "The free part of the capacity."),
             Field(
@@ -101,6 +103,7 @@ package struct PoolSettingsDocument: APIObject {
     package var voterLimit: Int
     package var voters: [String]?
     package var voterReplacementSeconds: Int64
+    package var highAvailability: AvailabilitySettingsDocument?
     package var allowedDiskPaths: [String]?
     package var changedAt: UInt64
 
@@ -113,6 +116,7 @@ package struct PoolSettingsDocument: APIObject {
             Field(
                 "voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds),
                 "The time without contact, in seconds, after which a voter is replaced by a server that is up to date."),
+            Field("highAvailability", "The settings for high availability."),
             Field(
                 "allowedDiskPaths",
                 "Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none."),
@@ -214,6 +218,7 @@ package struct ChangeSettingsRequest: APIObject {
     package var voterLimit: Int?
     package var voters: [String]?
     package var voterReplacementSeconds: Int64?
+    package var highAvailability: ChangeAvailabilityRequest?
     package var allowDiskPaths: [String]?
     package var disallowDiskPaths: [String]?
     package var correctTime: Bool?
@@ -230,6 +235,7 @@ package struct ChangeSettingsRequest: APIObject {
                 The time without contact after which a voter is replaced by a server that is up to date: 10 to 2,592,000 (30 days) \
                 seconds.
                 """),
+            Field("highAvailability", "A change of the settings for high availability."),
             Field(
                 "allowDiskPaths", .mediumPath, count: 0...PoolLimits.allowedDiskPaths,
                 "Absolute paths of devices and folders whose files users may use as disks."),

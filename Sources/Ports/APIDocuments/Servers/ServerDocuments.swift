@@ -17,6 +17,7 @@ package struct ServerDocument: PageElement {
     package var capacity: ResourcesDocument
     package var free: ResourcesDocument
     package var overcommittedMiB: Int?
+    package var lease: ServerLeaseDocument?
     package var machineCount: Int
     package var joinedAt: APITime
     package var hardware: String?
@@ -39,8 +40,8 @@ package struct ServerDocument: PageElement {
                 "status", .serverStatus,
                 """
                 `active`, `maintenance`, `unreachable`, `blocked` (the agent waits for an operator), `dead` (an operator declared the \
-                server dead), `stopped` (the agent was stopped in good order), or `joining` (the agent has not opened its first session \
-                yet).
+                server dead), `fenced` (its protected machines were freed), `stopped` (the agent was stopped in good order), or `joining` \
+                (the agent has not opened its first session yet).
                 """),
             Field("isMaster", "Whether the server is the Server Pool Master."),
             Field("isVoter", "Whether the server votes in the election of the master. Absent in former states."),
@@ -65,6 +66,7 @@ package struct ServerDocument: PageElement {
             Field("capacity", "The resources for all virtual machines together."),
             Field("free", "The free part of the capacity."),
             Field("overcommittedMiB", "The reserved memory above the capacity, in MiB; absent if there is none."),
+            Field("lease", "The lease for protected virtual machines. Absent if the pool has no leases, and for a witness."),
             Field("machineCount", "The number of virtual machines that are placed on this server."),
             Field("joinedAt", "The time at which the server joined the pool."),
             Field("hardware", "The SMBIOS UUID of the server's mainboard; absent until the firmware has reported one."),

@@ -3,12 +3,21 @@ import PoolModel
 /// The words of the messages about high availability.
 enum ProtectionWords {
     static let all: [Message: String] = [
+        .agentDownServerAlive: """
+        Server {server} is alive, because it renews its lease on the storage. Its agent is down or cut off, so nobody can manage its \
+        virtual machines. => Check its network and its agent (`systemctl status ovm-agent`). To start its protected machines elsewhere, \
+        [run `ovm server fence {server}`|choose “Fence”].{@server-show {server}}
+        """,
         .availabilityIsOff: "High availability is switched off in this pool. => Switch it on[: `ovm pool set --ha on`].{@pool-set}",
         .availabilitySwitched: "High availability was switched {on?on|off}.",
         .cannotProtect: "cannot protect virtual machines",
         .diskPreventsProtection: """
         The disk {path} is not on storage that several servers share. => Move the disk to a shared repository, or detach it. [`ovm \
         storage ls` shows the servers that see each repository.]{@storage-ls}
+        """,
+        .fenceAwaited: """
+        Server {server} must give up its protected virtual machines, because {cause:fence}. They start elsewhere when the server has \
+        confirmed that, or when its lease has ended.
         """,
         .fenceOrdered: "Server {server} was ordered to give up its protected virtual machines, because {cause:fence}.",
         .holderChanged: """
@@ -43,8 +52,8 @@ enum ProtectionWords {
         --ha-slots DEVICE`].{@storage-add}
         """,
         .protectionNeedsVoters: """
-        Protection needs three voters, but the pool has {count}. => {limited?Allow more voters[: `ovm pool set --voters 5`]|Add a \
-        server. A small computer without Xen is enough[: `ovm pool token create`]}.{@pool-settings}
+        Protection needs three voters, but the pool has {count}. => {limited?Allow more voters[: `ovm pool set --voters auto --voter-limit 5`]|Add a \
+        server. A small computer without Xen is enough[: `ovm pool token create`]}.{@pool-set}
         """,
         .protectionRefused: "Virtual machine {vm} cannot be protected. {reason}",
         .protectionSet: "Its protection is now set to {wish}.",
@@ -52,6 +61,10 @@ enum ProtectionWords {
         .serverCannotBeFenced: """
         Server {server} has opened a new session in the meantime, so it was not fenced. => Check the server's current status[: `ovm \
         server show {server}`].{@server-show {server}}
+        """,
+        .serverIsFenced: """
+        Server {server} was fenced, because {cause:fence}. => Repair the server and let it boot. It then returns by itself.{bound? If it \
+        stays off, [run `ovm server declare-dead {server}`|choose “Declare dead”] to free its unprotected machines.}{@server-show {server}}
         """,
         .serverWasFenced: """
         Server {server} was fenced, because {cause:fence}. The pool has freed {count} protected virtual machine{count=1?|s}.{rest? \

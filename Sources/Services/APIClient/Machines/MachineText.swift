@@ -9,17 +9,21 @@ package enum MachineText {
             .init("WANTED", isWide: true), .init("TAGS", .right, isWide: true), .init("EPOCH", .right, isWide: true),
             .init("ID", .right, isWide: true), .init("UUID", isWide: true),
         ]
+        // This column exists only in a pool that protects machines.
+        let hasProtection = machines.contains { ["protected", "pending"].contains($0.protection?.status) }
+        if hasProtection { columns.append(.init("PROTECTED")) }
         // This column exists only if a machine should run and does not.
         let hasBlockedReasons = machines.contains { $0.blockedReason != nil }
         if hasBlockedReasons { columns.append(.init("WHY NOT RUNNING")) }
         var table = TextTable(columns)
         for machine in machines {
-            let cells = [
+            var cells = [
                 machine.name, status(of: machine), machine.server ?? "", machine.requirements.domainType,
                 QuantityText.memory(mebibytes: machine.requirements.memoryMiB), String(machine.requirements.virtualCPUs),
                 preferred(machine), machine.task.map(String.init) ?? "", machine.owner ?? "", machine.group ?? "",
                 machine.intent, String(machine.tagCount), String(machine.epoch), String(machine.id), machine.uuid,
             ]
+            if hasProtection { cells.append(ProtectionText.cell(of: machine.protection)) }
             table.add(hasBlockedReasons ? cells + [machine.wholeBlockedReason ?? ""] : cells)
         }
         return table
@@ -67,6 +71,7 @@ package enum MachineText {
         if needs.newImageMiB > 0 { list.add("disks to create", QuantityText.memory(mebibytes: needs.newImageMiB)) }
         list.add("when it ends", "power-off: \(needs.onPowerOff), reboot: \(needs.onReboot), crash: \(needs.onCrash)")
         list.add("automatic start", automaticStart(of: machine))
+        list.add("protection", machine.protection.map(ProtectionText.line))
         list.add("tags", tags.map(lines) ?? [String(machine.tagCount)])
         list.add("rules", machine.rules ?? [])
         list.add("task", machine.task.map(String.init))
@@ -90,6 +95,7 @@ package enum MachineText {
         if request.autostart != nil || request.startOrder != nil || request.startDelaySeconds != nil {
             changes.append("automatic start \(automaticStart(of: machine))")
         }
+        if request.protect != nil, let protection = machine.protection { changes.append(ProtectionText.line(of: protection)) }
         if let rules = request.addRules, !rules.isEmpty { changes.append("added to \(rules.joined(separator: ", "))") }
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
         let task = machine.task.map { " (task \($0) has not finished)" } ?? ""

@@ -13,6 +13,7 @@ package enum PoolText {
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
         list.add("to do", pool.blockedReasons ?? [])
         list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
+        list.add("high availability", pool.highAvailability.map(ProtectionText.line))
         list.add(
             "memory",
             "\(QuantityText.memory(mebibytes: pool.free.memoryMiB)) of \(QuantityText.memory(mebibytes: pool.capacity.memoryMiB)) free")
@@ -27,6 +28,7 @@ package enum PoolText {
         list.add("chosen voters", settings.voters?.joined(separator: ", "))
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
+        if let availability = settings.highAvailability { ProtectionText.add(availability, to: &list) }
         list.add("user disk paths", userDiskPaths(of: settings))
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list

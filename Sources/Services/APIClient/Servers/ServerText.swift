@@ -49,6 +49,7 @@ package enum ServerText {
             list.add("boot", session.boot)
         }
         if let hardware = server.hardware { list.add("hardware", hardware) }
+        list.add("lease", server.lease.map(ProtectionText.line))
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {
             list.add(

@@ -17,7 +17,7 @@ enum StatusColour {
         case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "making", "resizing", "deleting",
             "preparing":
             yellow
-        case "Error", "Unknown", "unreachable", "blocked", "dead", "failed", "missing": red
+        case "Error", "Unknown", "unreachable", "blocked", "dead", "fenced", "failed", "missing": red
         default: nil
         }
     }

@@ -58,6 +58,7 @@ extension HypervisorReview {
         of machine: VirtualMachine, _ state: PoolView, for request: APIRequest, known: DomainConfiguration? = nil
     ) -> MachineDocument {
         var document = MachineDocument(machine, state, isComplete: true)
+        document.protection = MachineProtectionDocument(explaining: machine, state)
         document.configurationVersion = ConfigurationEdit.configurationVersion(of: machine)
         document.interfaces = machine.requirements.interfaces.compactMap { MachineInterfaceDocument($0) }
         let warnings: [ConfigurationWarning]

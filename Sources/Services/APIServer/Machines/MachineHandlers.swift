@@ -44,7 +44,7 @@ struct MachineHandlers: Handlers {
             group: try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) },
             // The settings of a template were allowed when the template was created.
             hostSettings: api.review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
-            startsWhenReady: wanted.start ?? false)
+            startsWhenReady: wanted.start ?? false, protection: try ProtectionReading.wish(wanted.protect) ?? .auto)
         return try await create(definition, read, request)
     }
 
@@ -82,7 +82,7 @@ struct MachineHandlers: Handlers {
             addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
             isForced: wanted.force ?? false,
             autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
-            configuration: configuration?.change)
+            configuration: configuration?.change, protection: try ProtectionReading.wish(wanted.protect))
         let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
         let present = name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in

@@ -28,6 +28,7 @@ extension MachineDocument {
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
+        protection = MachineProtectionDocument(machine)
         (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
     }
 }

@@ -16,6 +16,7 @@ enum PoolMetrics {
         return [
             MetricTable(time, Double(state.poolTime.milliseconds) / 1_000), MetricTable(eventsKept, state.eventCount),
             MetricTable(eventsDropped, state.eventsDroppedUpTo.number), MetricTable(rules, state.rules.count), tasks,
+            MetricTable(availability, state.obstacleToProtection == nil ? 1 : 0),
         ]
     }
 
@@ -58,7 +59,9 @@ enum PoolMetrics {
             memory.add(bytes(machine.requirements.memory), name)
             processors.add(machine.requirements.virtualCPUs, name)
         }
-        return [counts, awaited, MetricTable(unlisted, max(0, machines.count - APILimits.machinesOfMetrics)), statuses, memory, processors]
+        return [counts, awaited, MetricTable(unprotected, machines.count { $0.placement != nil && !$0.isProtected })] + [
+            MetricTable(unlisted, max(0, machines.count - APILimits.machinesOfMetrics)), statuses, memory, processors,
+        ]
     }
 
     private static func bytes(_ memory: Mebibytes) -> Int { memory.count * 1_048_576 }
@@ -75,6 +78,10 @@ enum PoolMetrics {
     private static let byStatus = MetricFamily("ovm_machines", .gauge, "Virtual machines, by status")
     private static let awaitedStarts = MetricFamily(
         "ovm_machines_awaiting_start", .gauge, "Virtual machines that should run again after their server was off, but do not run yet")
+    private static let unprotected = MetricFamily(
+        "ovm_machines_unprotected", .gauge, "Virtual machines on a server that would not start elsewhere if that server failed")
+    private static let availability = MetricFamily(
+        "ovm_pool_high_availability", .gauge, "1 if high availability is on and the pool meets its conditions, otherwise 0")
     private static let unlisted = MetricFamily(
         "ovm_machines_unlisted", .gauge, "Virtual machines without their own metrics, because there are too many")
     private static let machineStatus = MetricFamily(
@@ -101,6 +108,18 @@ enum PoolMetrics {
         (
             MetricFamily("ovm_server_maintenance", .gauge, "1 if a server is in maintenance and accepts no starts, otherwise 0"),
             { server, _ in server.isInMaintenance ? 1 : 0 }
+        ),
+        (
+            MetricFamily("ovm_server_fenced", .gauge, "1 if a server was fenced and has not returned, otherwise 0"),
+            { server, _ in server.lease.fence == nil ? 0 : 1 }
+        ),
+        (
+            MetricFamily("ovm_server_lease_renewals", .gauge, "The ways in which a server renews its lease: 0 to 2"),
+            { server, _ in [.both: 2, .master: 1, .storage: 1][server.lease.renewal ?? LeaseRenewal.none] ?? 0 }
+        ),
+        (
+            MetricFamily("ovm_server_machines_protected", .gauge, "Protected virtual machines on a server"),
+            { server, state in state.countProtected(on: server.id) }
         ),
         (
             MetricFamily("ovm_server_machines", .gauge, "Virtual machines with reserved resources on a server"),

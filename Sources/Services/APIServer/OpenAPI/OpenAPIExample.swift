@@ -45,6 +45,9 @@ enum OpenAPIExample {
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
         "Server.overcommittedMiB",
+        "MachineProtection.reason", "MachineProtection.remedy", "ServerLease.order", "ServerLease.fenced", "ServerLease.reason",
+        "ServerLease.remedy", "HighAvailability.reason", "HighAvailability.remedy", "ChangeSettings.highAvailability",
+        "ChangeHighAvailability.slots", "CreateMachine.protect", "ChangeMachine.protect",
         "Server.blockedReason", "Server.failedChecks", "Pool.blockedReasons", "Explanation.blockedReason", "Explanation.remedy",
         "MigrationCheck.remedy",
         "Server.unmanagedDomains", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
@@ -83,6 +86,7 @@ enum OpenAPIExample {
     ]
 
     private static let words = [
+        "slots": "auto", "slotsPath": "/OVS/.ovm-leases",
         "id": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "name": "web01",
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",

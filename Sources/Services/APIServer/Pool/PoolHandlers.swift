@@ -58,7 +58,7 @@ struct PoolHandlers: Handlers {
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,
             voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, allowedDiskPaths: wanted.allowDiskPaths ?? [],
             disallowedDiskPaths: wanted.disallowDiskPaths ?? [], correctsTime: wanted.correctTime ?? false,
-            voters: wanted.voters == nil ? nil : voters)
+            voters: wanted.voters == nil ? nil : voters, availability: try ProtectionReading.change(wanted.highAvailability))
         return try await writes.write(.changeSettings(change), for: request) { state, _ throws(APIRefusal) in
             PoolSettingsDocument(state)
         }

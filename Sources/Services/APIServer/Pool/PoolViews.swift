@@ -45,9 +45,10 @@ extension PoolDocument {
         let sorted = servers.sorted { $0.name < $1.name }
         var blockedReasons = sorted.compactMap { server -> String? in
             switch ServerStatusWord(server) {
-            case .blocked: state.blockedReason(of: server)?.words
+            case .blocked, .fenced: state.blockedReason(of: server)?.words
             case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0.words)" }
-            case .dead, .joining, .stopped, .maintenance, .active: nil
+            case .maintenance, .active: state.faultOfProtection(on: server)?.words
+            case .dead, .joining, .stopped: nil
             }
         }
         for server in sorted {
@@ -74,6 +75,7 @@ extension PoolDocument {
             capacity: usable.reduce(.none) { $0 + ResourcesDocument(capacityOf: $1, overcommitRatio: state.overcommitRatio) },
             free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) },
             blockedReasons: blockedReasons.isEmpty ? nil : blockedReasons)
+        highAvailability = AvailabilityDocument(state)
     }
 }
 
@@ -84,6 +86,7 @@ extension PoolSettingsDocument {
             overcommitRatio: settings.overcommitRatio, voterLimit: settings.voterLimit,
             voterReplacementSeconds: settings.voterReplacement.components.seconds,
             allowedDiskPaths: settings.allowedDiskPaths.isEmpty ? nil : settings.allowedDiskPaths, changedAt: settings.changedAt.number)
+        highAvailability = AvailabilitySettingsDocument(state)
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }
 }

@@ -14,6 +14,7 @@ struct ServerHandlers: Handlers {
         Route(API.beginMaintenance, beginMaintenance),
         Route(API.endMaintenance, endMaintenance),
         Route(API.declareServerDead, declareServerDead),
+        Route(ProtectionAPI.fenceServer, fenceServer),
     ]
 
     let api: PoolAPI
@@ -64,13 +65,22 @@ struct ServerHandlers: Handlers {
     }
 
     func declareServerDead(_ request: APIRequest, _ wanted: DeclareDeadRequest) async throws(APIRefusal) -> Reply<ServerDocument> {
-        guard wanted.session > 0 else {
+        try await endSession(wanted.session, request, by: MemberRequest.declareDead)
+    }
+
+    func fenceServer(_ request: APIRequest, _ wanted: FenceServerRequest) async throws(APIRefusal) -> Reply<ServerDocument> {
+        try await endSession(wanted.session, request, by: MemberRequest.fence)
+    }
+
+    private func endSession(
+        _ session: UInt64, _ request: APIRequest, by ending: (SessionNumber) -> MemberRequest
+    ) async throws(APIRefusal) -> Reply<ServerDocument> {
+        guard session > 0 else {
             throw APIRefusal(
                 .badRequest, cause: "The field `session` in the request cannot be 0.",
                 remedy: "Send `GET /v1/servers/NAME`, and copy `session.number` from the answer.")
         }
-        let written = try await writes.write(
-            .server(try References.server(request), .declareDead(SessionNumber(wanted.session))), for: request)
+        let written = try await writes.write(.server(try References.server(request), ending(SessionNumber(session))), for: request)
         let read = try await reads.look(.stale, seenBy: written.visibility, about: request.subject, Self.outlook(of: request))
         return Reply(read.document.document, read)
     }

@@ -10,6 +10,8 @@ enum ServerStatusWord: String, CaseIterable {
     case blocked
     /// An operator declared the server dead, and it has not come back since.
     case dead
+    /// The pool has freed its protected machines, and it has not come back since.
+    case fenced
     /// The agent has not opened its first session yet.
     case joining
     /// The agent was stopped in good order.
@@ -26,6 +28,8 @@ enum ServerStatusWord: String, CaseIterable {
             self = .dead
         } else if server.mustJoinAgain {
             self = .unreachable
+        } else if server.lease.fence != nil {
+            self = .fenced
         } else if server.session == .none {
             self = .joining
         } else if !server.isSessionOpen {
@@ -45,6 +49,10 @@ extension PoolView {
         case .blocked: server.blockedReason
         case .dead where server.mustJoinAgain: .excludedByRecovery(server: server.name)
         case .dead: .rebootOrRemove(server: server.name)
+        case .fenced: .serverIsFenced(server: server.name, cause: server.lease.fence?.cause, bound: !machines(on: server.id).isEmpty)
+        case _ where server.lease.order != nil: .fenceAwaited(server: server.name, cause: server.lease.order)
+        case .unreachable where server.lease.renewal == .storage, .stopped where server.lease.renewal == .storage:
+            server.mustJoinAgain ? directory[server.id].remedyOfSilence : .agentDownServerAlive(server: server.name)
         case .unreachable, .stopped: directory[server.id].remedyOfSilence
         case .joining, .maintenance, .active: nil
         }
@@ -74,6 +82,7 @@ extension ServerDocument {
             hardware: server.hardware?.description,
             unmanagedDomains: server.unmanagedDomains.isEmpty ? nil : Self.unmanagedDomains(of: server, state))
         (isVoter, remedy) = (voters?.contains(server.id), blocked?.remedy)
+        lease = ServerLeaseDocument(server, state)
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
         let (reasons, away) = (server.maintenance.rebootReasons, state.machines(awayFrom: server))

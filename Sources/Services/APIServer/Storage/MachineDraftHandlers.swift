@@ -54,7 +54,7 @@ struct MachineDraftHandlers: Handlers {
             name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements,
             preferredServers: original.preferredServers.map { .numbered($0) }, configuredName: read.configuredName,
             autostart: autostart, group: group, hostSettings: api.review.hostSettings(of: read.configuration), volumes: draft.volumes,
-            startsWhenReady: wanted.start ?? false)
+            startsWhenReady: wanted.start ?? false, protection: original.protection == .off ? .off : .auto)
         return try await MachineHandlers(api: api).create(definition, read, request)
     }
 }

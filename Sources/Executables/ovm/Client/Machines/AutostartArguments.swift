@@ -9,6 +9,12 @@ struct AutostartArguments: ParsableArguments {
         case off
     }
 
+    enum Protection: String, ExpressibleByArgument, CaseIterable, Sendable {
+        case on
+        case off
+        case auto
+    }
+
     @Option(
         help: """
             Restart the virtual machine automatically after a server failure (see above). The default for a new virtual machine is 'on'.
@@ -25,9 +31,16 @@ struct AutostartArguments: ParsableArguments {
             valueName: "time"))
     var startDelay: DelayArgument?
 
+    @Option(
+        help: """
+            Start the virtual machine on another server when its server fails. With 'auto', the default, the pool does so if all disks \
+            are shared. 'on' is refused if a condition is not met.
+            """)
+    var protect: Protection?
+
     var isOn: Bool? { autostart.map { $0 == .on } }
     var delaySeconds: Int? { startDelay.map { Int(clamping: $0.seconds) } }
-    var isEmpty: Bool { autostart == nil && startOrder == nil && startDelay == nil }
+    var isEmpty: Bool { autostart == nil && startOrder == nil && startDelay == nil && protect == nil }
 }
 
 /// A time on the command line that may be zero, such as `0s` or `30s`.

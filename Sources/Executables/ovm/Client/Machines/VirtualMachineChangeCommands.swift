@@ -19,8 +19,10 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
 
-            If a server loses power, its virtual machines stop. The pool restarts them when the server is back, or when you declare the \
-            server dead. Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
+            If a server loses power, its protected virtual machines start on other servers (see --protect). The pool restarts the others \
+            when the server is back, or when you declare the server dead.
+
+            Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
             --start-delay 30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
             The virtual machine must be off before you change --boot, --maxmem, --maxvcpus or --vnc. For other settings of the vm.cfg, \
@@ -36,7 +38,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set web01 --preferred ""
               ovm vm set 'web*' --preferred alpha,beta
               ovm vm set db01 --start-order 1 --start-delay 30s
-              ovm vm set 'test-*' --autostart off
+              ovm vm set db01 --protect on
+              ovm vm set 'test-*' --autostart off --protect off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart
               ovm vm set db01 --description "the shop's database"
               ovm vm set web01 --group billing
@@ -87,13 +90,14 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard owner == nil && group == nil else { return try await assign() }
-        let change = ChangeMachineRequest(
+        var request = ChangeMachineRequest(
             memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, preferredServers: preferred?.names, addRules: addRule?.names,
             removeRules: removeRule?.names, force: force ? true : nil, autostart: start.isOn, startOrder: start.startOrder,
             startDelaySeconds: start.delaySeconds, maximumMemoryMiB: configured.maxmem?.mebibytes,
             maximumVirtualCPUs: configured.maxvcpus, bootOrder: configured.boot, onCrash: configured.onCrash?.rawValue,
             display: configured.vnc.map { $0 == .on }, description: configured.description)
-        let isAwaited = !wait.noWait
+        request.protect = start.protect?.rawValue
+        let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             guard let name = selection.selector.only else {
                 let names = try await selection.selector.some(client)

@@ -23,8 +23,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
-            If a server loses power, its virtual machines stop. The pool restarts them when the server is back, or when you declare the \
-            server dead. If the pool should not restart the new virtual machine, add --autostart off.
+            If a server loses power, its protected virtual machines start on other servers. The pool restarts the others when the server \
+            is back. If the pool should never restart the new virtual machine, add --autostart off --protect off.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -79,6 +79,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
                 configuration: text, preferredServers: preferred?.names, name: name, autostart: autostart.isOn,
                 startOrder: autostart.startOrder, startDelaySeconds: autostart.delaySeconds, group: group, firstBoot: firstBoot,
                 start: start ? true : nil)
+            request.protect = autostart.protect?.rawValue
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)
             for warning in made.warnings {

@@ -42,6 +42,12 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voters xen1,xen4,xen7
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
+            High availability starts the virtual machines of a failed server on other servers. It is on wherever its conditions are met \
+            (see `ovm pool status`, and docs/how-to/high-availability.md). You can change --ha-lease and --ha-slots while machines run.
+
+              ovm pool set --ha-lease patient
+              ovm pool set --ha-slots /dev/mapper/leases
+
             By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to let \
             accounts with the role `user` or `manager` attach files from a folder. These accounts can then read and overwrite every file \
             in the folder, so store nothing private there.
@@ -82,6 +88,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var allowDiskPath: [String] = []
     @Option(help: ArgumentHelp("Stop allowing users to attach disks from this device or folder. Repeatable.", valueName: "path"))
     var disallowDiskPath: [String] = []
+    @OptionGroup var availability: AvailabilityArguments
     // The former names of the two options above still work.
     @Option(help: .private) var release: [String] = []
     @Option(help: .private) var unrelease: [String] = []
@@ -99,6 +106,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     private var disallowed: [String] { disallowDiskPath + unrelease }
 
     func validate() throws {
+        guard availability.request == nil else { return }
         let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
@@ -111,6 +119,7 @@ struct PoolSetCommand: AsyncParsableCommand {
             overcommitRatio: cpuOvercommit, voterLimit: voterLimit, voterReplacementSeconds: voterReplacement?.seconds,
             allowDiskPaths: allowed.isEmpty ? nil : allowed, disallowDiskPaths: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
+        change.highAvailability = availability.request
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.

@@ -7,8 +7,8 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "declare-dead", abstract: "Let the virtual machines of a dead server start on other servers.",
         discussion: """
-            If the pool cannot reach a server, the virtual machines there have the status Unknown. The pool does not start them elsewhere, \
-            because they may still be running.
+            If the pool cannot reach a server, the virtual machines there have the status Unknown. Protected ones start elsewhere when \
+            its lease has ended. The pool does not start the others, because they may still be running.
 
             Use this command only after you have verified that the server is powered off. The command shows when the server was last seen, \
             and asks you to type the server's name.

@@ -1,0 +1,18 @@
+package import PoolModel
+
+// These obstacles name only servers, the slots, and the machine itself. All readers may see them.
+extension PoolView {
+    package var leaseTerms: LeaseTerms? { state.leaseTerms }
+
+    /// The reason why the pool protects no machine. Nil if it meets the conditions.
+    package var obstacleToProtection: Message? { state.protection.obstacleOfPool }
+
+    /// The reason why a server cannot begin to protect a machine. Nil if it can.
+    package func obstacleToProtection(on server: Server) -> Message? { state.protection.obstacle(on: server) }
+
+    /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
+    package func obstacleToProtection(of machine: VirtualMachine) -> Message? { state.protection.obstacle(to: machine) }
+
+    /// The number of the protected machines on a server that the reader sees.
+    package func countProtected(on server: ServerID) -> Int { state.protectedMachines(on: server).count { storedMachine($0) != nil } }
+}
