@@ -30,6 +30,7 @@ struct RandomCommands {
     }
 
     private mutating func nextCommand(in state: PoolState) throws -> (PoolCommand, Principal) {
+        if state.settings.availability.termsChangedAt > .zero, chance(3) { return leaseCommand(in: state) }
         if isAboutSavedStates, chance(2) { return savedStateCommand(in: state) }
         if isAboutStorage, !chance(3) { return try storageCommand(in: state) }
         return try command(in: state)

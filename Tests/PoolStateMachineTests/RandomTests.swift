@@ -27,8 +27,21 @@ struct RandomTests {
         #expect(resumed > 10, "\(resumed) resumes")
     }
 
-    private func walk(_ beginning: RandomCommands, steps: Int, _ name: String) throws -> (state: PoolState, accepted: Int) {
-        var scene = try PoolScene(servers: 3)
+    @Test("random commands in a pool with leases never break an invariant")
+    func holdsInvariantsOfLeases() throws {
+        var freed = 0
+        for seed in Self.seeds {
+            let (state, _) = try walk(RandomCommands(seed: seed), steps: 400, "about leases, seed \(seed)", in: try .protected())
+            freed += state.events.events.count { $0.message.includes(.wasFenced) }
+        }
+
+        #expect(freed > 3, "\(freed) machines were freed")
+    }
+
+    private func walk(
+        _ beginning: RandomCommands, steps: Int, _ name: String, in pool: PoolScene? = nil
+    ) throws -> (state: PoolState, accepted: Int) {
+        var scene = try pool ?? PoolScene(servers: 3)
         var commands = beginning
         var accepted = 0
         for step in 0..<steps {
@@ -79,7 +92,7 @@ struct RandomTests {
     }
 
     /// A placement ends only by its server's report in the current session, by a new boot of that server, by an operator's declaration that
-    /// the server is dead, or by a handover.
+    /// the server is dead, by FENCED if it is protected, or by a handover.
     ///
     /// This guarantees that a machine has at most one domain.
     private func expectPlacementsEndByWord(_ before: PoolState, _ after: PoolState, _ entry: PoolEntry, _ comment: Comment) {
@@ -102,6 +115,9 @@ struct RandomTests {
             case .server(.numbered(placement.server), .declareDead(let session)):
                 #expect(session == server?.session && !(server?.isSessionOpen == true && server?.isReachable == true), comment)
                 #expect(after.servers[placement.server]?.death?.ended.contains { $0.epoch == placement.epoch } == true, comment)
+            case .lease(placement.server, let session, .fenced):
+                #expect(session == server?.session && placement.protection == .on, comment)
+                #expect(after.servers[placement.server]?.lease.fence?.ended.contains { $0.machine == id } == true, comment)
             default: Issue.record("a placement ended by another command: \(comment.rawValue)")
             }
         }
@@ -135,6 +151,8 @@ struct RandomTests {
             }
             expectSavedStateTaken(before.machines[id], machine, comment)
             if after.servers[placement.server]?.isReachable == false { #expect(machine.status == .unknown, comment) }
+            if placement.protection != .off { #expect(machine.protection != .off && after.protection.isAvailable, comment) }
+            if after.leaseTerms != before.leaseTerms { #expect(placement.protection != .on, comment) }
             if let task = machine.task { #expect(after.tasks[task]?.state.hasEnded == false, comment) }
             guard before.machines[id]?.placement == nil else { continue }
             expectRoom(for: machine, on: placement, after, comment)

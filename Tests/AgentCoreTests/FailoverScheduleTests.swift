@@ -1,0 +1,60 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@testable import AgentCore
+
+@Suite("After FENCED the master starts the freed machines at once, in their order")
+struct FailoverScheduleTests {
+    /// A pool of two servers whose machines wait for their start. The numbers of the machines begin with 1.
+    private static func state(_ machines: [(order: Int, memory: Int)], _ wait: AwaitedStart) throws -> PoolState {
+        var parts = try ReconciliationTests.serving().core.state.parts
+        let first = try #require(parts.servers.first)
+        var second = Server(
+            id: ServerID(2),
+            NewServer(
+                name: try #require(ServerName("second")), peerAddress: "b:1", apiAddress: "b:2", roles: .all, key: try AgentScene.digest(9),
+                storage: UniqueIdentifier(high: 9, low: 9)))
+        (second.session, second.isSessionOpen, second.facts) = (first.session, true, first.facts)
+        (parts.servers, parts.nextServer, parts.nextMachine) = ([first, second], 3, UInt64(machines.count + 1))
+        for (number, machine) in zip(UInt64(1)..., machines) {
+            let definition = MachineDefinition(
+                name: try #require(VirtualMachineName("vm\(number)")), uuid: UniqueIdentifier(high: 6, low: number), configuration: "",
+                requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(machine.memory), virtualCPUs: 1), preferredServers: [],
+                autostart: AutostartSettings().changed(by: AutostartChange(order: machine.order)))
+            var waiting = VirtualMachine(id: VirtualMachineID(number), definition, preferredServers: [])
+            (waiting.awaitedStart, waiting.lastServer) = (wait, first.id)
+            parts.machines.append(waiting)
+        }
+        return try PoolState(restoring: parts)
+    }
+
+    private static func failover(failedOn servers: [UInt64] = []) -> AwaitedStart {
+        var wait = AwaitedStart(failures: servers.map { FailedStart(server: ServerID($0), cause: .foreign("no")) })
+        wait.isFailover = true
+        return wait
+    }
+
+    /// The first starts of a master that misses a server.
+    private static func proposals(_ state: PoolState) -> [UInt64] {
+        var schedule = StartSchedule()
+        let now = MonotonicInstant.zero + .seconds(1_000)
+        schedule.follow(state, at: now, StartLimits())
+        schedule.plan(state, isMaster: true, isComplete: false, at: now, StartLimits())
+        return schedule.proposals.map(\.machine.number)
+    }
+
+    @Test("neither a missing server nor a machine without room holds them up; a server starts two, the largest first")
+    func startsAtOnce() throws {
+        let machines = [(1, 900_000), (2, 100), (2, 200), (2, 300), (2, 400), (2, 500), (3, 100)]
+
+        #expect(Self.proposals(try Self.state(machines, Self.failover())) == [6, 5, 4, 3])
+        #expect(Self.proposals(try Self.state(machines, AwaitedStart())).isEmpty)
+    }
+
+    @Test("a failed start goes to the next server at once, and pauses before a server is tried again")
+    func triesNextServer() throws {
+        #expect(Self.proposals(try Self.state([(5, 100)], Self.failover(failedOn: [1]))) == [1])
+        #expect(Self.proposals(try Self.state([(5, 100)], Self.failover(failedOn: [1, 2]))).isEmpty)
+    }
+}

@@ -1,0 +1,94 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@Suite("FENCED frees the protected machines of one session, and no others")
+struct FenceTests {
+    private static let beta = PoolScene.two
+
+    @Test("a protected machine starts elsewhere, also without autostart; an unprotected one stays bound")
+    func freesProtected() throws {
+        var scene = try PoolScene.protected()
+        let (free, bound) = (try scene.runFreely("free", on: Self.beta), try scene.runFreely("bound", on: Self.beta))
+        scene.protect(bound, .off)
+        scene.apply(.changeMachine(free, MachineChange(autostart: AutostartChange(isOn: false))))
+
+        #expect(scene.fence(Self.beta) == .done(.none))
+        #expect(scene.state.machines[free]?.awaitedStart?.isFailover == true)
+        scene.apply(.startMachine(free), by: .master(PoolScene.one))
+
+        let placement = try #require(scene.state.machines[free]?.placement)
+        #expect(placement.server != Self.beta && placement.epoch == PlacementEpoch(2) && placement.protection == .on)
+        #expect(scene.state.machines[bound]?.placement?.server == Self.beta && scene.state.machines[bound]?.status == .unknown)
+        #expect(scene.state.servers[Self.beta]?.lease.fence?.ended == [EndedPlacement(machine: free, epoch: PlacementEpoch(1))])
+    }
+
+    @Test("of FENCED and a HELLO that race, the second one is void; an agent that knows of FENCED returns in the same boot")
+    func racesHello() throws {
+        var scene = try PoolScene.protected()
+        let (format, first) = (PoolCommand.newestFormat, scene.session(of: Self.beta))
+        scene.open(Self.beta, facts: PoolScene.sharedFacts(), format: format)
+        expectRefused(scene.fence(Self.beta, session: first), .staleSession)
+
+        let unaware = scene.session(of: Self.beta).next
+        scene.fence(Self.beta)
+        expectRefused(scene.open(Self.beta, session: unaware, format: format), .staleSession)
+        expectRefused(scene.fence(Self.beta), .staleSession)
+
+        #expect(scene.open(Self.beta, format: format) == .done(.none))
+        #expect(scene.state.servers[Self.beta]?.lease.fence == nil && !scene.state.canProtect(on: Self.beta))
+    }
+
+    @Test("a machine that its user has stopped or paused stays off; one that the holder froze runs again")
+    func respectsUsers() throws {
+        var scene = try PoolScene.protected()
+        let machines = try ["early", "late", "paused", "frozen"].map { try scene.runFreely($0, on: Self.beta) }
+        scene.apply(.pauseMachine(machines[2]))
+        for machine in machines[2...] + machines[2...] { scene.observe(machine, .paused) }
+        scene.reach(Self.beta, false)
+
+        let stop = try scene.stop(machines[0])
+        scene.fence(Self.beta)
+        try scene.stop(machines[1])
+
+        #expect(machines.map { scene.state.machines[$0]?.waitsForStart } == [false, false, false, true])
+        #expect(scene.state.tasks[stop]?.state == .done)
+    }
+
+    @Test("a migration counts as aborted, whichever side is fenced", arguments: [PoolScene.two, PoolScene.three])
+    func abortsMigration(fenced: ServerID) throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runFreely(on: Self.beta)
+        let task = try scene.task(scene.apply(.migrateMachine(machine, MigrationRequest(target: PoolScene.three))))
+        let migration = try #require(scene.state.machines[machine]?.migration)
+
+        scene.fence(fenced)
+        let late = scene.apply(
+            .migrationReported(machine, server: PoolScene.three, session: migration.session, epoch: migration.epoch, .received),
+            by: .server(PoolScene.three))
+
+        #expect(late != .done(.none) && scene.state.tasks[task]?.state == .failed)
+        #expect(scene.state.machines[machine]?.placement?.server == (fenced == Self.beta ? nil : Self.beta))
+        #expect(scene.state.servers[fenced]?.lease.fence?.ended.map(\.epoch) == [PlacementEpoch(fenced == Self.beta ? 1 : 2)])
+    }
+
+    @Test("an operator only orders; only the master fences, and a server reports only its own holder")
+    func orders() throws {
+        var scene = try PoolScene.protected()
+        let session = scene.session(of: Self.beta)
+        let request = PoolCommand.server(.numbered(Self.beta), .fence(session))
+        expectRefused(scene.apply(request), .protectionUnavailable)
+        let machine = try scene.runFreely(on: Self.beta)
+
+        for principal in [PoolScene.root, .root(PoolScene.one), .server(Self.beta), .server(PoolScene.one)] {
+            expectRefused(scene.apply(.lease(server: Self.beta, session: session, .fenced(.requested)), by: principal), .notAllowed)
+        }
+        for principal in [Principal.server(PoolScene.one), .master(PoolScene.one)] {
+            expectRefused(scene.apply(.lease(server: Self.beta, session: session, .holder(HolderReport())), by: principal), .notAllowed)
+        }
+        expectRefused(scene.apply(.server(.numbered(Self.beta), .fence(session.next))), .staleSession)
+        scene.apply(request)
+
+        #expect(scene.state.servers[Self.beta]?.lease.order == .requested && scene.protection(of: machine) == .on)
+    }
+}

@@ -1,0 +1,177 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@Suite("A machine is protected only while its server keeps it under a lease")
+struct ProtectionTests {
+    private static let beta = PoolScene.two
+
+    private static func reason(_ scene: PoolScene, _ machine: VirtualMachineID) -> String? {
+        scene.state.machines[machine].flatMap(scene.state.protection.obstacle(to:))?.code
+    }
+
+    @Test("the pool chooses a shared repository for the slots, and a machine with shared disks is protected from its start")
+    func protectsByDefault() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.createMachine()
+        try scene.start(machine)
+
+        #expect(scene.state.leaseTerms?.slots?.path == "/repo/.ovm-leases")
+        #expect(scene.state.activeServers.map(\.lease.slot) == [0, 1, 2])
+        #expect(scene.protection(of: machine) == .on)
+    }
+
+    @Test("without holders nothing changes; a running machine is protected when its server has confirmed that")
+    func countsAfterConfirmation() throws {
+        var scene = try PoolScene.protected(hasHolders: false)
+        let machine = try scene.runMachine(on: Self.beta)
+        #expect(scene.state.settings == PoolSettings() && scene.protection(of: machine) == .off)
+        #expect(scene.state.holderReport(of: Self.beta, HolderReport(asOf: scene.state.appliedIndex)) == nil)
+
+        let before = scene.state.appliedIndex
+        scene.confirm(Self.beta)
+        let since = scene.state.appliedIndex
+        scene.confirm(Self.beta, asOf: before)
+        #expect(scene.protection(of: machine) == .wanted(since: since))
+
+        let report = HolderReport(state: .ready, seesSlots: true, asOf: since)
+        scene.apply(try #require(scene.state.holderReport(of: Self.beta, report)), by: .server(Self.beta))
+        #expect(scene.protection(of: machine) == .on && scene.state.holderReport(of: Self.beta, report) == nil)
+    }
+
+    @Test("off counts at once, and a confirmation from before does not switch the protection on again")
+    func ignoresOldConfirmation() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+
+        scene.protect(machine, .off)
+        let whileOff = scene.state.appliedIndex
+        #expect(scene.protection(of: machine) == .off)
+        scene.protect(machine, .on)
+        scene.confirm(Self.beta, asOf: whileOff)
+        scene.fence(Self.beta)
+
+        #expect(scene.state.machines[machine]?.placement?.server == Self.beta)
+    }
+
+    @Test("the loss of the storage or of the holder leaves a running machine protected")
+    func survivesFaults() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+        let terms = scene.state.leaseTerms
+
+        for server in scene.state.activeServers {
+            scene.apply(
+                .serverFacts(server: server.id, session: server.session, PoolScene.sharedFacts(seesStorage: false)), by: .server(server.id))
+        }
+        scene.confirm(Self.beta, .missing)
+        scene.apply(.changeMachine(machine, MachineChange(autostart: AutostartChange(order: 2))))
+
+        #expect(scene.protection(of: machine) == .on && scene.state.leaseTerms == terms)
+    }
+
+    @Test("`on` is refused with the missing condition")
+    func namesWhatIsMissing() throws {
+        var small = try PoolScene.protected(servers: 2)
+        var unheld = try PoolScene.protected(hasHolders: false)
+        var scene = try PoolScene.protected()
+        scene.confirm(Self.beta, .noWatchdog)
+        let (first, second, third) = (try small.createMachine(), try unheld.createMachine(), try scene.runMachine(on: Self.beta))
+        scene.apply(.createMachine(try PoolScene.definition("local", disks: [MachineDisk("/local/a.img")])))
+        let local = VirtualMachineID(third.number + 1)
+
+        for outcome in [small.protect(first, .on), unheld.protect(second, .on), scene.protect(third, .on), scene.protect(local, .on)] {
+            expectRefused(outcome, .protectionUnavailable)
+        }
+        #expect(Self.reason(small, first) == Message.protectionNeedsVoters.code)
+        #expect(Self.reason(unheld, second) == Message.protectionNeedsSlots.code)
+        #expect(Self.reason(scene, third) == Message.holderWithoutWatchdog.code)
+        #expect(Self.reason(scene, local) == Message.diskPreventsProtection.code)
+    }
+
+    @Test("a machine that must be protected starts on no server without a watchdog")
+    func avoidsServers() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.createMachine(preferred: [Self.beta])
+        scene.protect(machine, .on)
+        scene.confirm(Self.beta, .noWatchdog)
+
+        expectRefused(scene.apply(.startMachine(machine)), .noServerFits)
+    }
+
+    @Test("a local disk ends the default protection, and is refused for a machine that must be protected", arguments: [false, true])
+    func followsDisks(isRequired: Bool) throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+        if isRequired { scene.protect(machine, .on) }
+        let former = try #require(scene.state.machines[machine])
+        let change = DeviceChange(
+            DeviceOperation(.attachDisk, device: "xvdb", element: "vdev=xvdb", isForced: false),
+            basis: PoolState.digest(ofConfiguration: former.configuration), configuration: "name = 'web' # 2", interfaces: [],
+            disks: former.requirements.disks + [MachineDisk("/local/b.img")])
+
+        let outcome = scene.apply(.changeDevice(machine, change))
+
+        if isRequired { expectRefused(outcome, .protectionUnavailable) }
+        #expect(scene.protection(of: machine) == (isRequired ? .on : .off))
+    }
+
+    @Test("after a change of the terms, no machine of a server counts as protected before that server has confirmed them")
+    func changesTerms() throws {
+        var scene = try PoolScene.protected()
+        let old = try scene.runMachine("old", on: Self.beta)
+        let before = scene.state.appliedIndex
+
+        #expect(scene.change(AvailabilityChange(leaseMilliseconds: 3_000)) == .done(.none))
+        let new = try scene.runMachine("new", on: Self.beta)
+        scene.confirm(Self.beta, asOf: before)
+        #expect(scene.state.protectedMachines(on: Self.beta).isEmpty)
+        scene.confirm(Self.beta)
+        #expect(scene.state.protectedMachines(on: Self.beta) == [old, new])
+
+        scene.reach(Self.beta, false)
+        expectRefused(scene.change(AvailabilityChange(slots: .withoutSlots)), .protectionUnavailable)
+        expectRefused(scene.change(AvailabilityChange(leaseMilliseconds: 2_999)), .invalidValue)
+        #expect(scene.change(AvailabilityChange(isOn: false)) == .done(.none))
+        #expect(scene.protection(of: old) == .off && scene.state.leaseTerms == nil)
+    }
+
+    @Test("a device holds the slots only if servers share it and no machine has it")
+    func checksDevice() throws {
+        var scene = try PoolScene.protected()
+        let path = PoolScene.slotDevice.path
+        let user = PoolCommand.createMachine(try PoolScene.definition(disks: [MachineDisk(path, .read)]))
+
+        expectRefused(scene.change(AvailabilityChange(slots: .device("/dev/sdb"))), .protectionUnavailable)
+        scene.apply(user)
+        expectRefused(scene.change(AvailabilityChange(slots: .device(path))), .protectionUnavailable)
+        scene.apply(.deleteMachine(VirtualMachineID(1)))
+        scene.change(AvailabilityChange(slots: .device(path)))
+
+        #expect(scene.state.leaseTerms?.slots == .device(path: path, identity: "wwn-1"))
+        expectRefused(scene.apply(user), .invalidValue)
+    }
+
+    @Test("the removal of the slots' repository ends the protection")
+    func losesSlots() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+
+        scene.apply(.repository(.named(try #require(RepositoryName("main"))), .remove))
+
+        #expect(scene.state.leaseTerms == nil && scene.protection(of: machine) == .off)
+    }
+
+    @Test("a stopped agent keeps the protection only if its holder has slots", arguments: [false, true])
+    func releases(hasSlots: Bool) throws {
+        var scene = try PoolScene.protected()
+        if !hasSlots { scene.change(AvailabilityChange(slots: .withoutSlots)) }
+        scene.confirm(Self.beta)
+        let machine = try scene.runMachine(on: Self.beta)
+
+        scene.apply(.released(server: Self.beta, session: scene.session(of: Self.beta)), by: .server(Self.beta))
+        scene.fence(Self.beta)
+
+        #expect(scene.state.machines[machine]?.waitsForStart == hasSlots)
+    }
+}
