@@ -163,7 +163,7 @@ simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)
 
 # The release of this computer comes last, so that $(OVM) fits this computer afterwards.
-package: deps pages ## Build ovm and ovm-client for Debian 12 and 13, in .build/packages (RELEASES=12: for one release)
+package: deps pages ## Build ovm, ovm-witness and ovm-client for Debian 12 and 13, in .build/packages (RELEASES=12: for one release)
 	@Deploy/install-packages.sh package
 	for release in $(RELEASES); do \
 	  headers=; [ $$release = $(DEBIAN) ] || headers=$(CURDIR)/.build/xen-headers-$$release; \

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Packs a program into the Debian packages ovm and ovm-client. `make package` runs this script for each release.
+# Packs a program into the Debian packages ovm, ovm-witness and ovm-client. `make package` runs this script for each release.
 #
 #   make-packages.sh PROGRAM RELEASE FOLDER     RELEASE is 12 or 13; the program must be built with the Xen headers of that release
 #
@@ -54,11 +54,18 @@ server_files() {
   for script in postinst prerm postrm; do put "DEBIAN/$script" 755 <"Deploy/debian/$script"; done
 }
 
+# A witness has its own unit under the agent's name, which `ovm pool join` enables.
+witness_files() {
+  put usr/lib/systemd/system/ovm-agent.service <Deploy/ovm-witness.service
+  for script in postinst prerm postrm; do put "DEBIAN/$script" 755 <"Deploy/debian/ovm-witness.$script"; done
+}
+
 mkdir -p "$folder"
-for package in ovm ovm-client; do
+for package in ovm ovm-witness ovm-client; do
   root=$work/$package
   common_files
   [ $package != ovm ] || server_files
+  [ $package != ovm-witness ] || witness_files
   (cd "$root" && find usr -type f | LC_ALL=C sort | xargs md5sum) | put DEBIAN/md5sums
   sed -e "s|@VERSION@|$version|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$(du -sk --apparent-size --exclude=DEBIAN "$root" | cut -f1)|" \
     -e "s/@LIBRARIES@/$libraries/; s|@LIBXL@|libxenmisc${xen#libxenlight.so.}|" "Deploy/debian/$package.control" | put DEBIAN/control

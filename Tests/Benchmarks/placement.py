@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the state machine alone: the choice of a server in a very large pool, and a write in a small and in a large pool.
+"""Measures the state machine alone: the choice of a server in a very large pool, the room for one failure, and a write in a small and in a large pool.
 
 usage: placement.py [--peers] [--json FILE]
 
@@ -77,6 +77,7 @@ def main():
     if arguments.peers:
         figures["hail_processor_seconds"] = round(hail(), 2)
         print(f"  the same with hail of Ganeti: {figures['hail_processor_seconds']} s of CPU")
+    print(f"room for one failure, 64 servers with 2,000 virtual machines: {figures['room_microseconds'] / 1000:.1f} ms (goal: 50 ms)")
     small, large = figures["write_microseconds_10_machines"], figures["write_microseconds_10000_machines"]
     print(f"a write with 10 virtual machines: {small:.2f} µs; with 10,000: {large:.2f} µs")
     if arguments.json:

@@ -4,6 +4,8 @@ import FoundationEssentials
 package enum HypervisorKind: String, Codable, Hashable, Sendable {
     case xen
     case simulated
+    /// None: the server only votes.
+    case witness
 }
 
 /// The content of agent.json: the identity of an agent and its addresses.

@@ -118,6 +118,18 @@ package actor UsageHistory {
 
     // MARK: Reading
 
+    /// The average use of each machine in the steps in which it was here.
+    ///
+    /// - Parameter time: the beginning, in seconds since 1970, within the last day.
+    package func averages(since time: Int64) -> [VirtualMachineID: UsageLevel] {
+        var sums: [VirtualMachineID: (level: UsageLevel, count: Int)] = [:]
+        for (machine, level) in short.slots(since: time).flatMap(\.levels) {
+            let former = sums[machine] ?? (UsageLevel.zero, 0)
+            sums[machine] = (former.level + level, former.count + 1)
+        }
+        return sums.mapValues { $0.level.divided(by: $0.count) }
+    }
+
     /// The average use in equal steps. A step without a measurement is absent.
     ///
     /// - Parameters:

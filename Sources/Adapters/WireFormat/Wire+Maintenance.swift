@@ -12,6 +12,7 @@ extension WireMaintain {
                 $0.servers = wish.servers.map { WireField.text($0) }
                 ($0.isOnlyIfNeeded, $0.mayShutDown, $0.timeoutSeconds) = (wish.isOnlyIfNeeded, wish.mayShutDown, Int64(wish.timeoutSeconds))
             }
+        case .balance(let moves): balance = .with { $0.moves = moves.map(WirePlannedMove.init) }
         case .advance(let task, let step, let next):
             advance = .with { ($0.task, $0.step, $0.next) = (task.number, Int64(step), next?.number ?? 0) }
         case .giveUp(let task, let step, let cause):
@@ -37,6 +38,7 @@ extension WireMaintain {
                     servers: try wire.servers.converted(WireField.member), isOnlyIfNeeded: wire.isOnlyIfNeeded,
                     mayShutDown: wire.mayShutDown,
                     timeoutSeconds: try WireField.amount(wire.timeoutSeconds, "reboot_pool.timeout_seconds")))
+        case .balance(let wire): return .balance(wire.moves.map(\.model))
         case .advance(let wire):
             return .advance(TaskID(wire.task), step: try WireField.amount(wire.step, "job.step"), next: optionalServer(wire.next))
         case .giveUp(let wire):
@@ -91,9 +93,7 @@ extension WireMaintenanceJob {
         self.init()
         (task, kind, atOnce, stage) = (job.task.number, job.kind.rawValue, Int64(job.atOnce), job.stage.rawValue)
         (server, step, moved) = (job.server?.number ?? 0, Int64(job.step), Int64(job.moved))
-        planned = job.planned.map { move in
-            .with { ($0.machine, $0.source, $0.target) = (move.machine.number, move.source?.number ?? 0, move.target?.number ?? 0) }
-        }
+        planned = job.planned.map(WirePlannedMove.init)
         running = job.running.map { part in .with { ($0.machine, $0.task) = (part.machine.number, part.task.number) } }
         (retried, failed, toStop) = (job.retried.map(\.number), job.failed.map(\.number), job.toStop.map(\.number))
         failure = WireMessage(job.failure)
@@ -111,9 +111,7 @@ extension WireMaintenanceJob {
             task: TaskID(task), kind: kind, atOnce: try WireField.amount(atOnce, "job.at_once"), stage: stage,
             server: optionalServer(server))
         (job.step, job.moved) = (try WireField.amount(step, "job.step"), try WireField.amount(moved, "job.moved"))
-        job.planned = planned.map {
-            PlannedMove(machine: VirtualMachineID($0.machine), source: optionalServer($0.source), target: optionalServer($0.target))
-        }
+        job.planned = planned.map(\.model)
         job.running = running.map { MaintenanceJob.Part(machine: VirtualMachineID($0.machine), task: TaskID($0.task)) }
         job.retried = retried.map(VirtualMachineID.init)
         job.failed = failed.map(VirtualMachineID.init)
@@ -128,5 +126,16 @@ extension WireMaintenanceJob {
         if reboot.hasFormerFacts { known.formerFacts = try reboot.formerFacts.model() }
         job.reboot = known
         return job
+    }
+}
+
+extension WirePlannedMove {
+    fileprivate init(_ move: PlannedMove) {
+        self.init()
+        (machine, source, target) = (move.machine.number, move.source?.number ?? 0, move.target?.number ?? 0)
+    }
+
+    fileprivate var model: PlannedMove {
+        PlannedMove(machine: VirtualMachineID(machine), source: optionalServer(source), target: optionalServer(target))
     }
 }

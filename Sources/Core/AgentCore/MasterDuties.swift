@@ -67,6 +67,7 @@ extension Agent {
     /// Whether every server is back that may come back by itself soon.
     private var isPoolComplete: Bool {
         state.servers.values.allSatisfy { server in
+            if server.isWitness { return true }
             // All but the first need an operator.
             if server.isRemoved || server.death != nil || server.blockedReason != nil || server.mustJoinAgain { return true }
             // The protected machines of a fenced server are free, so nobody waits for its return.

@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 
 // Automatic starts: the pool starts a machine again by itself after its server was off.
 extension VirtualMachine {
@@ -6,7 +6,7 @@ extension VirtualMachine {
     /// anything else. A protected machine runs again even if its automatic start is off.
     ///
     /// A paused machine stays off: somebody paused it on purpose, and its memory is lost.
-    var shouldRunAgain: Bool {
+    package var shouldRunAgain: Bool {
         guard let placement, autostart.isOn || placement.protection != .off else { return false }
         switch placement.order?.action {
         case .stop, .pause, .suspend: return false

@@ -59,9 +59,24 @@ struct NetworkRoom {
         }
     }
 
+    /// All limits of a server: one for each bridge with cards, and one for each group of several bridges. The speeds are more than 0.
+    static func limits(of facts: ServerFacts) -> [(bridges: [String], speed: Int)] {
+        var limits: [(bridges: [String], speed: Int)] = []
+        var grouped: Set<String> = []
+        for bridge in facts.bridges where !bridge.cards.isEmpty {
+            let own = Group(of: bridge)
+            limits.append(([bridge.name], own.speed(facts)))
+            guard !grouped.contains(bridge.name) else { continue }
+            let group = own.grown(by: facts)
+            grouped.formUnion(group.bridges)
+            if group.bridges.count > 1 { limits.append((group.bridges.sorted(), group.speed(facts))) }
+        }
+        return limits.filter { $0.speed > 0 }
+    }
+
     /// Bridges and the cards behind them. The sets are used only for sums and memberships, so their order does not matter.
     private struct Group {
-        private var bridges: Set<String>
+        private(set) var bridges: Set<String>
         private var cards: Set<String>
 
         init(of bridge: NetworkBridge) {

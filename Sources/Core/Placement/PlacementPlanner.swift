@@ -60,6 +60,15 @@ package enum PlacementPlanner {
         return room(on: candidate, facts, question)
     }
 
+    /// Returns those reasons against a start on a candidate that do not depend on its other machines.
+    static func refusalOfEquipment(at place: Int, _ question: PlacementQuestion) -> PlacementRefusal? {
+        if let sighting = question.sighting { return .seenOutside(sighting) }
+        if question.candidates[place].lacksProtection { return .cannotProtect }
+        guard let facts = question.candidates[place].facts else { return .joining }
+        return refusalOfDisks(on: question.candidates[place].server, at: place, facts, question)
+            ?? refusalOfFacts(facts, question.requirements, question.disks)
+    }
+
     /// Returns the rules of this strength that the machine would break on the candidate.
     private static func conflicts(
         on candidate: PlacementCandidate, _ question: PlacementQuestion, _ strength: RuleStrength
@@ -138,8 +147,10 @@ package enum PlacementPlanner {
     }
 
     /// Returns `part` of `whole` in millionths, rounded down, without overflow.
-    private static func share(of part: Int, in whole: Int) -> Int {
+    static func share(of part: Int, in whole: Int) -> Int {
         guard whole > 0, part > 0 else { return 0 }
+        // The wide division is several times slower.
+        if part <= Int.max / wholeShare { return min(wholeShare, part * wholeShare / whole) }
         let product = part.multipliedFullWidth(by: wholeShare)
         return min(wholeShare, whole.dividingFullWidth(product).quotient)
     }

@@ -6,6 +6,8 @@ package enum MaintenanceCommand: Hashable, Sendable {
     case bringBack(MemberReference)
     /// Begins a task that reboots one server after the other.
     case rebootPool(PoolReboot)
+    /// Begins a task that carries out the plan of a balance: at most five migrations, one after the other. No moves begin no task.
+    case balance([PlannedMove])
     /// The master lets a job take its next step. Void unless the job has taken exactly `step` steps.
     ///
     /// - Parameter next: the server whose turn begins, in the stage `choosing`.

@@ -42,6 +42,7 @@ struct PoolCommand: AsyncParsableCommand {
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolTokenCommand.self,
             PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
             PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
+            PoolRoomCommand.self, PoolBalanceCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])
 }

@@ -36,6 +36,7 @@ package final class PoolAPI: Sendable {
     let callers: Callers
     let reads: PoolReads
     let writes: PoolWrites
+    let capacity: CapacityDesk
     let lanes = AccountLanes()
     private let table = RouteTable(routes: PoolAPI.routes)
 
@@ -46,6 +47,7 @@ package final class PoolAPI: Sendable {
         AdoptionHandlers.routes,
         AuthorityHandlers.routes,
         BrowserSessionHandlers.routes,
+        CapacityHandlers.routes,
         CertificateHandlers.routes,
         ConsoleHandlers.routes,
         DeviceHandlers.routes,
@@ -119,6 +121,7 @@ package final class PoolAPI: Sendable {
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)
+        capacity = CapacityDesk(monitoring, clock: clock)
         metrics = APIMetrics(monitoring.factory)
         streams = ConcurrencyLimit(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
     }

@@ -12,6 +12,8 @@ struct Written: Sendable {
     let index: LogIndex
     /// The objects that the writer saw before.
     let visibility: Visibility
+    /// The warning that the command has taken away the room for one failure.
+    var warning: Message?
 }
 
 /// Proposes the commands of requests, and reads the state after them.
@@ -22,6 +24,7 @@ final class PoolWrites: Sendable {
     private let reads: PoolReads
     private let audit: AuditLog
     private let limiter = WriteRateLimiter()
+    private let admission: AdmissionGate
 
     init(_ pool: PoolAccess, clock: any ClockPort, callers: Callers, reads: PoolReads, audit: AuditLog) {
         self.pool = pool
@@ -29,6 +32,7 @@ final class PoolWrites: Sendable {
         self.callers = callers
         self.reads = reads
         self.audit = audit
+        admission = AdmissionGate(pool)
     }
 
     /// Writes a command for the request's caller.
@@ -49,13 +53,17 @@ final class PoolWrites: Sendable {
             command: command, principal: principal, proposedAt: clock.now().wall, reason: try request.reason(), idempotency: key,
             expected: try await expectedVersion(request))
         let caller = request.reader?.caller
-        if let caller { try await admit(entry, by: caller, seenBy: visibility) }
+        var warning: Message?
+        if let caller {
+            try await admit(entry, by: caller, seenBy: visibility)
+            warning = try await admission.check(entry, by: caller, seenBy: visibility)
+        }
         let written = await pool.write(command, principal: principal, reason: entry.reason, idempotency: key, expected: entry.expected)
         switch written.answer {
         case .outcome(.done(let result), let index):
             request.commits.noteCommit()
             await audit.recordChange(command, by: principal, at: index, request, in: pool)
-            return Written(result: result, index: index, visibility: visibility)
+            return Written(result: result, index: index, visibility: visibility, warning: warning)
         case .outcome(.refused(let refusal), _):
             if let caller { limiter.noteRefusal(of: caller, at: clock.now().monotonic) }
             throw await refused(refusal, by: written.context, command, seenBy: visibility)

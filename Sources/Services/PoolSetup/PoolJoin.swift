@@ -60,8 +60,9 @@ package struct PoolJoin: Sendable {
         do { key = try PrivateKey.generate() } catch { throw .certificate(error) }
         let data = try await ask(API.join.path(query: ["dryRun": "true"]), key, storage: .random())
         let answer = try Self.read(JoinCheckedDocument.self, data)
+        let roles = answer.roles.isEmpty ? "as a witness" : "with the roles `\(answer.roles.joined(separator: "`, `"))`"
         let sentence = """
-            Server \(setup.name) can join pool "\(answer.poolName)" with the roles `\(answer.roles.joined(separator: "`, `"))`. \
+            Server \(setup.name) can join pool "\(answer.poolName)" \(roles). \
             The server's clock differs from the pool's by \(answer.clockDifferenceMilliseconds) ms. Nothing was changed.
             """
         return Checked(sentence: sentence, warnings: answer.warnings ?? [])

@@ -30,7 +30,7 @@ package final class AgentChecks: ServerCheckPort {
     package func run() async {
         var schedule = CheckSchedule()
         // A simulated server has only the checks of imports and storage, and these matter only with a repository.
-        for await repositories in questions where checks.hypervisor == .xen || !repositories.isEmpty || !schedule.failures.isEmpty {
+        for await repositories in questions where checks.hypervisor != .simulated || !repositories.isEmpty || !schedule.failures.isEmpty {
             let due = schedule.due(at: .now, repositories: repositories)
             guard !due.isEmpty else { continue }
             let results = await checks.run(due, repositories: repositories)

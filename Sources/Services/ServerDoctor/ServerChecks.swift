@@ -29,7 +29,9 @@ package struct ServerChecks: Sendable {
         var xen: ThisServer.Xen?
         var results: [CheckResult] = []
         for check in checks where check != .ports {
-            if hypervisor == .simulated, ![.importSandbox, .storage].contains(check) {
+            if hypervisor == .witness, ![.clock, .storage].contains(check) {
+                results.append(.skipped(check, "The server is a witness."))
+            } else if hypervisor == .simulated, ![.importSandbox, .storage].contains(check) {
                 results.append(.skipped(check, "The hypervisor is simulated."))
             } else if hypervisor == .xen, !server.isRoot, ![.bridge, .clock, .storage].contains(check) {
                 results.append(.skipped(check, "The check needs root. Run `sudo ovm doctor`."))
@@ -56,7 +58,7 @@ package struct ServerChecks: Sendable {
         case (.importSandbox, _): return [await ImportCheck.run()]
         case (.storage, _):
             let own = await storage.dataDirectory(directory.path)
-            guard let repositories else { return [own] }
+            guard let repositories, hypervisor != .witness else { return [own] }
             return [own] + (await storage.repositories(repositories))
         case (.xen, nil), (.domain0Memory, _), (.consoleLogs, _), (.shutdown, _), (.leaseHolder, _), (.ports, _):
             return [.skipped(check, "The check needs Xen.")]

@@ -126,6 +126,7 @@ struct PoolChecks {
         outcomes.append(outcome)
         noteDigest()
         if let sentence = reboots.follow(reference) { return sentence }
+        if let sentence = BalanceChecks.violation(after: command, reference) { return sentence }
         // Each tag write of a client has a unique value, so a repeated value means a repeated write.
         if case .machine(.numbered(let machine), .putTag(_, let value)) = command.command, case .done = outcome,
             reference.machines[machine]?.changedAt == entry.index, !tagValues.insert(value).inserted

@@ -162,8 +162,20 @@ struct RandomCommands {
         case 2:
             if let job = state.maintenanceJobs.first { return .cancelTask(job.task) }
             return .maintain(.rebootPool(PoolReboot(servers: isOn ? [] : [.numbered(server)], mayShutDown: true, timeoutSeconds: 10)))
+        case 3 where state.formatVersion >= 3: return balance()
         default: return .maintenance(server: server, isOn: isOn)
         }
+    }
+
+    /// Applies the plan for made-up loads, or lowers the threshold so that small pools get a plan. It takes no random numbers.
+    private func balance() -> PoolCommand {
+        guard state.settings.capacity.balanceThreshold == CapacitySettings.thresholds.lowerBound else {
+            var change = PoolSettingsChange()
+            change.capacity = CapacityChange(admission: .refuse, balanceThreshold: CapacitySettings.thresholds.lowerBound)
+            return .changeSettings(change)
+        }
+        let loads = state.machines.keys.map { ($0, Int(($0.number &* 7 &+ state.appliedIndex.number) % 11) * 200) }
+        return state.balancePlan(measured: Dictionary(uniqueKeysWithValues: loads), at: state.poolTime).command
     }
 
     static func definition(_ name: String, memory: Mebibytes, _ random: inout SplitMix64) -> MachineDefinition {

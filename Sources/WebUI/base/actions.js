@@ -38,7 +38,7 @@ const MAIN_ACTIONS = ["resume", "unpause", "start", "stop"];
  */
 export const mainAction = (machine) => MAIN_ACTIONS.find((action) => allows(machine, action));
 
-/** @typedef {{ word: string, isWaiting?: boolean, index?: number, task?: number, problem?: Problem }} Asked */
+/** @typedef {{ word: string, isWaiting?: boolean, index?: number, task?: number, problem?: Problem, warning?: API.Finding }} Asked */
 
 /** @type {Map<number, Asked>} */
 const requests = new Map();
@@ -107,13 +107,14 @@ export async function change(machine, word, send) {
 
 /**
  * Sends any request about a machine, and shows its progress there.
- * @param {API.Machine} machine @param {string} word @param {() => Promise<{ meta: API.Meta, task?: number | { id: number } }>} send
+ * @param {API.Machine} machine @param {string} word
+ * @param {() => Promise<{ meta: API.Meta, task?: number | { id: number }, warning?: API.Finding }>} send
  */
 export async function ask(machine, word, send) {
   set(machine.id, { word, isWaiting: true });
   try {
-    const { meta, task } = await send();
-    set(machine.id, { word, isWaiting: true, index: meta.index, task: typeof task === "object" ? task.id : undefined });
+    const { meta, task, warning } = await send();
+    set(machine.id, { word, warning, isWaiting: true, index: meta.index, task: typeof task === "object" ? task.id : undefined });
     settle();
   } catch (error) {
     const problem = error instanceof Problem ? error : new Problem({ detail: String(error) });
@@ -135,7 +136,8 @@ function settle() {
     } else if (asked.isWaiting) {
       set(id, asked.task ? { ...asked, isWaiting: false } : null);
     } else if (task && task.status !== "running" && task.status !== "waiting") {
-      set(id, null);
+      const { word, warning } = asked;
+      set(id, warning ? { word, problem: new Problem({ type: "warning", detail: warning.cause, remedy: warning.remedy }) } : null);
     }
   }
 }

@@ -10,6 +10,7 @@ import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MemoryBar } from "../components/picture.js";
 import { SliderButton } from "../components/time-bar.js";
+import { useRoom } from "./capacity.js";
 
 /**
  * Everything that somebody should look at, the worst first.
@@ -73,6 +74,7 @@ export function PoolScreen() {
   }, []);
   const view = usePool();
   const session = useSession();
+  const { value: room } = useRoom(view);
   if (!view.pool)
     return html`
       <${Heading} title="Pool" />
@@ -143,6 +145,9 @@ export function PoolScreen() {
         share=${used("virtualCPUs")}
         href="/ui/servers"
       />
+      ${room?.servers && html`
+        <${Figure} value=${room.mayFail ? "Yes" : "No"} word="one server may fail" href="/ui/servers?tab=failures" />
+      `}
       ${diskSpace.capacity > 0 && html`
         <${Figure}
           value=${size(diskSpace.free)}
@@ -169,13 +174,13 @@ export function PoolScreen() {
               ${server.status === "active" ? html`
                 <small>
                   ${server.isMaster || server.name === view.master ? "master · " : ""}
-                  ${count(view.countMachinesOn(server.name), "machine")}
+                  ${server.roles.length ? count(view.countMachinesOn(server.name), "machine") : "witness"}
                 </small>
               ` : html`
                 <${Status} status=${serverStatus(server.status)} />
               `}
             </a>
-            <${MemoryBar} server=${server} machines=${view.machinesOn(server.name)} widest=${widest} />
+            ${server.roles.length > 0 && html`<${MemoryBar} server=${server} machines=${view.machinesOn(server.name)} widest=${widest} />`}
           </li>
         `)}
       </ul>

@@ -174,6 +174,7 @@ const Events = ({ server, view }) => html`
 /** @param {{ server: API.Server }} props */
 function Hardware({ server }) {
   const { facts } = server;
+  if (!server.roles.length) return html`<p class="note">This server is a witness. It only votes, and runs no machines.</p>`;
   if (!facts) return html`<p class="note">The server has not reported its hardware yet.</p>`;
   const { processor } = facts;
   return html`
@@ -227,7 +228,7 @@ function Hardware({ server }) {
             ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
             ["Agent", server.session?.agentVersion],
             ["In the pool since", html`<${Time} at=${server.joinedAt} />`],
-            ["Roles", server.roles.join(", ")],
+            ["Roles", server.roles.join(", ") || "Witness: it only votes"],
             ["Key", html`<code class="key">${server.key}</code>`],
           ]}
         />

@@ -9,6 +9,7 @@ import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { Rows } from "../components/rows.js";
+import { Balance, Failures } from "./capacity.js";
 
 /** @param {API.Server} server @param {keyof API.Resources} field */
 const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
@@ -35,16 +36,16 @@ const COLUMNS = [
     `,
   },
   { id: "status", title: "Status", draw: (server) => html`<${Status} status=${serverStatus(server.status)} />` },
-  { id: "machines", title: "Machines", kind: "number", draw: (server) => digits(server.machineCount) },
+  { id: "machines", title: "Machines", kind: "number", draw: (server) => (server.roles.length ? digits(server.machineCount) : "Witness") },
   {
     id: "memory",
     title: "Memory",
-    draw: (server) => html`<${Load} server=${server} field="memoryMiB" free=${size(server.free.memoryMiB)} />`,
+    draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="memoryMiB" free=${size(server.free.memoryMiB)} />`,
   },
   {
     id: "cpus",
     title: "Virtual CPUs",
-    draw: (server) => html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
+    draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
   },
 ];
 
@@ -195,7 +196,12 @@ export function ServersScreen() {
     />
     <${Tabs}
       label="Servers and rules"
-      tabs=${{ servers: ["Servers", Servers], rules: [`Rules${broken ? ` (${broken} broken)` : ""}`, Rules] }}
+      tabs=${{
+        servers: ["Servers", Servers],
+        rules: [`Rules${broken ? ` (${broken} broken)` : ""}`, Rules],
+        failures: ["Failures", Failures],
+        ...(session.account?.seesWholePool && { balance: ["Balance", Balance] }),
+      }}
       view=${view}
       canAct=${mayAct(session, "manager") && !view.blockedReason}
     />

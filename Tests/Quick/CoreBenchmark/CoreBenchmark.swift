@@ -12,9 +12,10 @@ struct CoreBenchmark {
         let placement = try large.placement(runs: 200)
         let write10 = try LargePool(servers: 3, machines: 10).write(runs: 20_000)
         let write10000 = try LargePool(servers: 3, machines: 10_000).write(runs: 20_000)
+        let room = try LargePool(servers: 64, machines: 2_000).room(runs: 21)
         print(
             """
-            {"place_microseconds": \(placement), "write_microseconds_10_machines": \(write10), \
+            {"room_microseconds": \(room), "place_microseconds": \(placement), "write_microseconds_10_machines": \(write10), \
             "write_microseconds_10000_machines": \(write10000)}
             """)
     }
@@ -47,6 +48,7 @@ struct LargePool {
             let server = ServerID(UInt64(number % servers + 1))
             machine.phase = .placed(
                 MachinePlacement(server: server, epoch: PlacementEpoch(1), session: SessionNumber(1), domain: .running))
+            machine.placement?.protection = .on
             machine.epoch = PlacementEpoch(1)
             return machine
         }
@@ -60,6 +62,22 @@ struct LargePool {
         let machine = VirtualMachine(id: VirtualMachineID(1_000_000), try Self.definition(1_000_000), preferredServers: [])
         return try Self.median(runs) {
             guard state.decidePlacement(for: machine).chosen != nil else { throw Unexpected() }
+        }
+    }
+
+    /// The median time in microseconds in which the failure of each server is played. Half of the machines are in rules of four.
+    func room(runs: Int) throws -> Int {
+        var state = state
+        for first in stride(from: 1, to: state.machines.count / 2, by: 4) {
+            guard let name = RuleName("rule-\(first)") else { throw Unexpected() }
+            let rule = RuleDefinition(
+                name: name, kind: .antiAffinity, strength: first % 8 == 1 ? .hard : .soft,
+                machines: (first..<first + 4).compactMap { VirtualMachineName("vm-\($0)") }, tags: [])
+            guard case .done = state.apply(Self.entry(.createRule(rule)), at: state.appliedIndex.next).outcome else { throw Unexpected() }
+        }
+        return try Self.median(runs) {
+            let room = state.roomForOneFailure()
+            guard room.hasRoom, room.servers.allSatisfy({ !$0.protected.isEmpty }) else { throw Unexpected() }
         }
     }
 

@@ -3102,6 +3102,14 @@ nonisolated struct WireMaintain: Sendable {
     set {kind = .report(newValue)}
   }
 
+  var balance: WirePlannedMoves {
+    get {
+      if case .balance(let v)? = kind {return v}
+      return WirePlannedMoves()
+    }
+    set {kind = .balance(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -3111,6 +3119,7 @@ nonisolated struct WireMaintain: Sendable {
     case advance(WireJobAdvance)
     case giveUp(WireJobGiveUp)
     case report(WirePowerReport)
+    case balance(WirePlannedMoves)
 
   }
 
@@ -3145,6 +3154,18 @@ nonisolated struct WirePlannedMove: Sendable {
   var source: UInt64 = 0
 
   var target: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePlannedMoves: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var moves: [WirePlannedMove] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -13405,7 +13426,7 @@ nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Maintain"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuate\0\u{3}bring_back\0\u{3}reboot_pool\0\u{1}advance\0\u{3}give_up\0\u{1}report\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuate\0\u{3}bring_back\0\u{3}reboot_pool\0\u{1}advance\0\u{3}give_up\0\u{1}report\0\u{2}A\u{2}balance\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13481,6 +13502,19 @@ nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._Messag
           self.kind = .report(v)
         }
       }()
+      case 135: try {
+        var v: WirePlannedMoves?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .balance(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .balance(v)
+        }
+      }()
       default: break
       }
     }
@@ -13515,6 +13549,10 @@ nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._Messag
     case .report?: try {
       guard case .report(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .balance?: try {
+      guard case .balance(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
     }()
     case nil: break
     }
@@ -13608,6 +13646,36 @@ nonisolated extension WirePlannedMove: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.machine != rhs.machine {return false}
     if lhs.source != rhs.source {return false}
     if lhs.target != rhs.target {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePlannedMoves: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PlannedMoves"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}moves\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.moves) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.moves.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.moves, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePlannedMoves, rhs: WirePlannedMoves) -> Bool {
+    if lhs.moves != rhs.moves {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,6 +18,11 @@ package struct HypervisorChoice: Hashable, Sendable {
             reason = "The hypervisor is simulated, as requested. No real virtual machine runs."
             return
         }
+        if asked == .witness {
+            kind = .witness
+            reason = "This server is a witness, as requested. It votes, and runs no virtual machines."
+            return
+        }
         let version: String
         do throws(XenUnavailable) { version = try probe() } catch { throw HypervisorRefusal(reason: error) }
         kind = .xen

@@ -58,6 +58,7 @@ extension PoolState {
         guard let source = machines[move.machine]?.placement?.server, source != move.target, source == move.source ?? source else {
             return false
         }
+        guard job.kind != .balance || mayBalance(move.machine, in: job.task) else { return false }
         do throws(Refused) {
             let step = try OperationReview(self).migrate(move.machine, MigrationRequest(target: move.target))
             machines.commit(step, &context)

@@ -8,6 +8,8 @@ extension PoolState {
         case .evacuate(let server): return try evacuate(try serverTable.existing(server))
         case .bringBack(let server): return try bringBack(try serverTable.existing(server))
         case .rebootPool(let wish): return try rebootPool(wish)
+        case .balance(let moves):
+            return moves.isEmpty ? .none : try beginMoves(Array(moves.prefix(BalancePlan.mostMoves)), as: .balance, atOnce: 1)
         case .advance(let task, let step, let next): if let job = jobs[task], job.step == step { advance(job, next: next) }
         case .giveUp(let task, let step, let cause): if let job = jobs[task], job.step == step { end(job, .failed, cause: cause.bounded) }
         case .report(let server, let session, let report): take(report, of: try serverTable.server(server, in: session))

@@ -78,6 +78,7 @@ enum Authorisation {
             // Machines leave a server that has lost their repository.
             case .machine(.numbered, .migrate): return state.leaseTerms != nil
             case .maintain(.advance), .maintain(.giveUp): return true
+            case .maintain(.balance): return state.settings.capacity.isBalanceAutomatic
             // The master starts only machines that wait for that. An operator may have stopped the machine meanwhile.
             case .machine(.numbered(let machine), .start): return state.machines[machine]?.waitsForStart ?? false
             default: return false
@@ -97,7 +98,7 @@ enum Authorisation {
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
-        case .maintain(.evacuate), .maintain(.bringBack), .maintain(.rebootPool): .manage
+        case .maintain(.evacuate), .maintain(.bringBack), .maintain(.rebootPool), .maintain(.balance): .manage
         case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:

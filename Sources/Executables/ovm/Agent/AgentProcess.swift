@@ -236,6 +236,9 @@ struct AgentProcess {
         case .simulated:
             log.info("The hypervisor is simulated, as set in agent.json. No real virtual machine runs.")
             return try await SimulatedHypervisor.connect(socketPath: directory.simulatedSocket)
+        case .witness:
+            log.info("This server is a witness, as set in agent.json. It votes, and runs no virtual machines.")
+            return WitnessHost()
         case .xen:
             let start = XenStart()
             let roots = configuration.storageRoots ?? StorageRootReading.standard
@@ -271,6 +274,8 @@ struct AgentProcess {
             storage: try UniqueIdentifier.required(configuration.storage), hardware: try await hypervisor.hardwareIdentifier(),
             boot: try await hypervisor.bootIdentifier(), run: .random(), version: ProgramVersion.text)
         let clock = SystemClock()
+        // A witness reports no repositories, even if it has mounted one.
+        let volumes = configuration.hypervisor == .witness ? nil : volumes
         // The first facts have the repositories already. Otherwise the storage tasks of this server would wait for the next ones.
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
         let core = try Agent(

@@ -54,6 +54,7 @@ struct AgentStopGuestsCommand: AsyncParsableCommand {
             let hypervisor: any HypervisorPort =
                 switch configuration?.hypervisor ?? .xen {
                 case .simulated: try await SimulatedHypervisor.connect(socketPath: directory.simulatedSocket)
+                case .witness: WitnessHost()
                 case .xen: try XenHypervisor(storageRoots: [], isServerGoingDown: true)
                 }
             isOrderly = await GuestStopper(hypervisor: hypervisor, clock: SystemClock(), report: Self.report).run(

@@ -19,8 +19,9 @@ enum ClientSession {
             let store = PoolFileStore(path: path)
             let file = try store.read()
             guard file.hasCredential else { throw PoolFileError.loggedOut(path: store.path) }
-            let client = try PoolClient(
+            var client = try PoolClient(
                 file: file, store: store, reason: reason, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+            client.onWarning = { Console.note(TextTable.printable("Warning: \($0.cause.followed(by: $0.remedy))") + "\n") }
             do {
                 try await body(client, Console(answers: options.answer.form(isStream: isStream)))
             } catch {

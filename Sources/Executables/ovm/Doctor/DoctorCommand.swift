@@ -89,7 +89,7 @@ extension ServerSetup {
     /// Prints a warning for each check of `ovm doctor` that fails. Bootstrap and join have tried the ports themselves. A simulated server
     /// is not checked.
     func warnOfFailedChecks() async {
-        guard hypervisor == .xen else { return }
+        guard hypervisor != .simulated else { return }
         let failures = DoctorReport(await ServerChecks(.real, hypervisor: hypervisor, directory: directory).run(repositories: nil)).failures
         // The warnings must follow the lines that were printed before, also in a pipe.
         fflush(nil)

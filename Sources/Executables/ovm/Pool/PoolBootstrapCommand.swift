@@ -44,10 +44,15 @@ struct ServerOptions: ParsableArguments {
     @Flag(help: "Do not start the agent; print the command that starts it.")
     var noStart = false
 
+    func validate() throws {
+        guard hypervisor == .witness else { return }
+        throw ValidationError("Set --hypervisor to xen or simulated. A witness joins an existing pool with `ovm pool join --witness`.")
+    }
+
     /// Makes the setup from these options. Prints which hypervisor is used, and why.
-    func setup() throws -> ServerSetup {
+    func setup(isWitness: Bool = false) throws -> ServerSetup {
         let host = ProcessSettings.hostName
-        let choice = try HypervisorChoice(asked: hypervisor)
+        let choice = try HypervisorChoice(asked: isWitness ? .witness : hypervisor)
         print(choice.reason)
         let reachable = address == nil || query == nil ? OwnAddress.choose(for: host) : host
         if reachable != host {
@@ -62,13 +67,14 @@ struct ServerOptions: ParsableArguments {
             apiAddress: query ?? "\(reachable):\(ServerSetup.standardAPIPort)", hypervisor: choice.kind,
             storageRoots: storageRoots.isEmpty ? nil : storageRoots,
             // A simulated host may not run yet. Its hardware is then reported in the agent's first HELLO.
-            hardware: choice.kind == .xen ? HardwareIdentifier.read() : nil, processor: try processor(choice.kind))
+            hardware: choice.kind == .simulated ? nil : HardwareIdentifier.read(), processor: try processor(choice.kind))
     }
 
     /// The CPUs of this server. For a simulated host these are the configured ones.
     private func processor(_ hypervisor: HypervisorKind) throws -> ProcessorFacts? {
         switch hypervisor {
         case .xen: XenProcessorReading.read()
+        case .witness: nil
         case .simulated: try SimulatedHostSettings(path: SimulatedHostFolder(DataDirectory(data).path).settings).capacity.processor
         }
     }

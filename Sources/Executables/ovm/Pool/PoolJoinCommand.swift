@@ -22,7 +22,11 @@ struct PoolJoinCommand: AsyncParsableCommand {
 
             At its end, the command runs the checks of `ovm doctor`. A fault that they find causes only a warning.
 
+            A pool of two servers needs a third voter to survive the failure of one. With --witness, a small computer without Xen \
+            becomes that voter. It gets no virtual machines and no storage tasks. It has the pool's keys, so protect it like a server.
+
               ovm pool join
+              ovm pool join --witness
               ovm pool join --token-file /root/token --address ovs2:8899 --query ovs2:4443
               ssh ovs1 ovm pool token create | ovm pool join
             """)
@@ -35,10 +39,16 @@ struct PoolJoinCommand: AsyncParsableCommand {
 
     @OptionGroup var server: ServerOptions
 
+    @Flag(help: "Join as a witness: a computer without Xen that only votes.")
+    var witness = false
+
     @Flag(help: "Only check whether the server can join; change nothing.")
     var dryRun = false
 
     func validate() throws {
+        if witness, server.hypervisor != nil || !server.storageRoots.isEmpty {
+            throw ValidationError("A witness has no hypervisor and no storage. Omit --hypervisor and --storage-root.")
+        }
         if token != nil, tokenFile != nil { throw ValidationError("Enter the token either as an argument or with --token-file, not both.") }
     }
 
@@ -46,7 +56,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
         let token = try token ?? JoinTokenInput.read(tokenFile)
         let group = MultiThreadedEventLoopGroup.singleton
         do {
-            let setup = try server.setup()
+            let setup = try server.setup(isWitness: witness)
             let join = try PoolJoin(setup: setup, token: token, storage: SQLiteFounding(), eventLoopGroup: group)
             if dryRun {
                 let checked = try await join.check()
@@ -57,7 +67,9 @@ struct PoolJoinCommand: AsyncParsableCommand {
             }
             let joined = try await join.run()
             warn(joined.warnings)
-            print("Server \(setup.name) joined pool \"\(joined.poolName)\" as server number \(joined.server).")
+            print(
+                "Server \(setup.name) joined pool \"\(joined.poolName)\" as \(witness ? "a witness, with the" : "server") number \(joined.server)."
+            )
             try AgentStarter(setup).start(unlessAsked: server.noStart)
             await setup.warnOfFailedChecks()
         } catch {

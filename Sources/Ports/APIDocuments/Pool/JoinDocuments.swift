@@ -31,7 +31,7 @@ package struct JoinRequestDocument: APIObject {
                 that the owner of the secret made the signing request.
                 """),
             Field("time", "The server's clock. The pool refuses a difference of more than 30 s."),
-            Field("hypervisor", .words(["simulated", "xen"]), "The hypervisor: `simulated` or `xen`."),
+            Field("hypervisor", .words(["simulated", "xen", "witness"]), "The hypervisor. A `witness` has none, and gets no roles."),
             Field("hardware", .uuid, "The SMBIOS UUID of the server's mainboard; absent if unknown."),
             Field("processor", "The server's CPUs, for a comparison with those of the other servers; absent if unknown."),
         ])
@@ -78,7 +78,7 @@ package struct JoinAnswerDocument: APIObject {
             Field("certificate", "The server's certificate in PEM."),
             Field("authorityCertificate", "The authority's certificate in PEM."),
             Field("authorityKey", "The authority's private key in PEM."),
-            Field("roles", .role, "The roles that the token granted: `vm`, `utility` or both."),
+            Field("roles", .role, "The roles that the token granted: `vm`, `utility` or both. Empty for a witness."),
             Field("members", "All members, including the new server."),
             Field(
                 "warnings",

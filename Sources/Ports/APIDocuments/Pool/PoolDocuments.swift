@@ -100,6 +100,7 @@ package struct PoolDocument: APIObject {
 
 package struct PoolSettingsDocument: APIObject {
     package var overcommitRatio: Int
+    package var capacity: CapacitySettingsDocument?
     package var voterLimit: Int
     package var voters: [String]?
     package var voterReplacementSeconds: Int64
@@ -111,6 +112,7 @@ package struct PoolSettingsDocument: APIObject {
         "PoolSettings", "Pool-wide settings.",
         [
             Field("overcommitRatio", .whole(PoolLimits.overcommitRatio), "The number of virtual CPUs for each physical CPU."),
+            Field("capacity", "The settings for the room for one failure, and for the balance; absent before data format 3."),
             Field("voterLimit", .oneOf(PoolLimits.voterLimits), "The greatest number of servers that vote."),
             Field("voters", "The names of the voters that an administrator has chosen; absent if the pool chooses them."),
             Field(
@@ -215,6 +217,7 @@ package struct ResourcesDocument: APIObject {
 
 package struct ChangeSettingsRequest: APIObject {
     package var overcommitRatio: Int?
+    package var capacity: CapacitySettingsDocument?
     package var voterLimit: Int?
     package var voters: [String]?
     package var voterReplacementSeconds: Int64?
@@ -227,6 +230,7 @@ package struct ChangeSettingsRequest: APIObject {
         "ChangeSettings", "A change of pool-wide settings. Absent values stay unchanged.",
         [
             Field("overcommitRatio", .whole(PoolLimits.overcommitRatio), "The number of virtual CPUs for each physical CPU, 1 to 64."),
+            Field("capacity", "The settings for the room for one failure, and for the balance."),
             Field("voterLimit", .oneOf(PoolLimits.voterLimits), "The greatest number of servers that vote: 1, 3, 5 or 7."),
             Field("voters", count: 0...7, "The names of the servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them."),
             Field(

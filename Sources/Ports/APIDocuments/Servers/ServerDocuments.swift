@@ -35,7 +35,7 @@ package struct ServerDocument: PageElement {
         [
             Field("id", "The server's number."),
             Field("name", "The server's name."),
-            Field("roles", .role, "The server's roles."),
+            Field("roles", .role, "The server's roles. Empty for a witness, which only votes."),
             Field(
                 "status", .serverStatus,
                 """

@@ -9,6 +9,35 @@ enum CapacityWords {
         """,
         .balanceQuietTimeOutOfRange: "The quiet time of the balance is out of range. => Choose a time from 1 minute to 24 hours.",
         .balanceThresholdOutOfRange: "The threshold of the balance is out of range. => Choose 5 to 90 percentage points.",
+        .balanceNeedsWholePool: """
+        The balance is about all virtual machines, and your account sees only some of them. => Ask a manager of the pool.
+        """,
+        .balanceRestsForMaintenance: "Server {server} is in maintenance.",
+        .balanceRestsForServer: "Server {server} does not report to the pool.",
+        .balanceRestsForStarts: "Virtual machines wait for their restart.",
+        .balanceRestsForTask: "Task {task} is moving virtual machines.",
+        .hiddenMachineDoesNotFit: "If {server} fails, a virtual machine of another account does not fit on the other servers.",
+        .machineDoesNotFit: """
+        If {server} fails, {vm} ({memory}){others? and {others} more do| does} not fit on the other servers. {reason}
+        """,
+        .majorityHasTooFewVoters: """
+        If {servers:or} fails, the pool has no majority, because it has fewer than three voters. => Add a third server, and let three \
+        servers vote. A small computer without Xen will do[: `ovm pool join --witness`].
+        """,
+        .majorityNeedsServers: """
+        If {servers:or} fails, the pool has no majority, because another voter is already missing. => Bring the missing voter back.[ \
+        `ovm server ls` shows the voters.]
+        """,
+        .noOtherServerIsAllowed: "No other active server is allowed to run it.",
+        .roomIsLacking: "{cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool room` shows each server.]",
+        .roomWasTaken: """
+        The pool now lacks room for the failure of one server. {cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool \
+        room` shows each server.]
+        """,
+        .roomWouldBeTaken: """
+        This request would take away the room for the failure of one server. {cause} => Stop or shrink other virtual machines, or add a \
+        server. An administrator can allow such requests[: `ovm pool set --admission warn`].
+        """,
         .serverIsWitness: """
         Server {server} is a witness. It only votes, and runs no virtual machines. => Choose another server.[ `ovm server ls` lists them.]
         """,

@@ -54,7 +54,13 @@ extension PoolClient {
         try await call(API.deleteMachine, name, query: ["disks": withDisks ? "true" : nil])
     }
 
-    package func startMachine(_ name: String) async throws(ClientError) -> TaskDocument { try await call(API.startMachine, name).task }
+    package func startMachine(_ name: String) async throws(ClientError) -> TaskDocument { task(of: try await call(API.startMachine, name)) }
+
+    /// Reports the warning of an answer, and returns its task.
+    package func task(of begun: TaskBegunDocument) -> TaskDocument {
+        if let warning = begun.warning { onWarning?(warning) }
+        return begun.task
+    }
 
     /// - Parameters:
     ///   - force: destroys the domain without asking the guest, unless there is a timeout.
@@ -74,7 +80,9 @@ extension PoolClient {
 
     package func suspendMachine(_ name: String) async throws(ClientError) -> TaskDocument { try await call(API.suspendMachine, name).task }
 
-    package func resumeMachine(_ name: String) async throws(ClientError) -> TaskDocument { try await call(API.resumeMachine, name).task }
+    package func resumeMachine(_ name: String) async throws(ClientError) -> TaskDocument {
+        task(of: try await call(API.resumeMachine, name))
+    }
 
     /// - Parameters:
     ///   - server: the target server; nil to choose the best one.

@@ -16,7 +16,7 @@ package enum HistoryText {
         ])
         for server in state.servers {
             servers.add([
-                server.name, server.status, server.roles.joined(separator: ","), String(server.machineCount),
+                server.name, server.status, ServerText.roles(of: server, separator: ","), String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), QuantityText.memory(mebibytes: server.free.memoryMiB),
             ])
         }

@@ -3,7 +3,7 @@ import PoolModel
 
 /// The pool as text for people.
 package enum PoolText {
-    package static func properties(of answered: Answered<PoolDocument>) -> PropertyList {
+    package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument? = nil) -> PropertyList {
         let pool = answered.document
         let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
         var list = PropertyList()
@@ -18,6 +18,7 @@ package enum PoolText {
             "memory",
             "\(QuantityText.memory(mebibytes: pool.free.memoryMiB)) of \(QuantityText.memory(mebibytes: pool.capacity.memoryMiB)) free")
         list.add("virtual CPUs", "\(pool.free.virtualCPUs) of \(pool.capacity.virtualCPUs) free")
+        list.add("one server may fail", room.map(CapacityText.verdict) ?? [])
         list.add("pool time", QuantityText.time(pool.time))
         return list
     }
@@ -29,6 +30,7 @@ package enum PoolText {
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
         if let availability = settings.highAvailability { ProtectionText.add(availability, to: &list) }
+        CapacityText.add(settings.capacity, to: &list)
         list.add("user disk paths", userDiskPaths(of: settings))
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list

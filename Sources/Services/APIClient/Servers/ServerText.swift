@@ -13,7 +13,7 @@ package enum ServerText {
         ])
         for server in servers {
             table.add([
-                server.name, server.status, server.roles.joined(separator: ","), server.isMaster ? "yes" : "",
+                server.name, server.status, roles(of: server, separator: ","), server.isMaster ? "yes" : "",
                 server.isVoter == true ? "yes" : "", String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), free(on: server),
                 server.facts?.hypervisor ?? "-", server.session?.agentVersion ?? "-", MaintenanceText.reboot(of: server) ?? "",
@@ -23,6 +23,10 @@ package enum ServerText {
             ])
         }
         return table
+    }
+
+    static func roles(of server: ServerDocument, separator: String) -> String {
+        server.roles.isEmpty ? "witness" : server.roles.joined(separator: separator)
     }
 
     package static func properties(of server: ServerDocument) -> PropertyList {
@@ -39,7 +43,7 @@ package enum ServerText {
         }
         list.add("reboot", MaintenanceText.reboot(of: server))
         list.add("evacuated", server.evacuated?.joined(separator: ", "))
-        list.add("roles", server.roles.joined(separator: ", "))
+        list.add("roles", roles(of: server, separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.apiAddress)")
         // People compare this when they log in from a new computer.
         list.add("key", server.key)

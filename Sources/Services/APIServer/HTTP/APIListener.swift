@@ -93,6 +93,7 @@ package struct APIListener: Sendable {
         if let port = listener.localAddress?.port { portKnown.yield(port) }
         await withDiscardingTaskGroup { group in
             group.addTask { await service.audit.keepReporting() }
+            group.addTask { await AutomaticBalance.run(service) }
             for await connection in connections { group.addTask { await connection.keep() } }
             listener.close(promise: nil)
             group.cancelAll()

@@ -42,7 +42,7 @@ package struct HypervisorReview: Sendable {
     /// run. Each warning occurs once.
     func warnings(for configuration: DomainConfiguration, of machine: VirtualMachine, _ state: PoolView) -> [ConfigurationWarning] {
         let places = machine.placement.map { [$0.server] } ?? machine.preferredServers
-        let servers = places.isEmpty ? state.activeServers : places.compactMap { state.server($0) }
+        let servers = places.isEmpty ? state.activeServers.filter { !$0.isWitness } : places.compactMap { state.server($0) }
         let hypervisors = Set(servers.compactMap { $0.facts?.hypervisor }).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         var seen: Set<ConfigurationWarning> = []
         return hypervisors.flatMap { look(configuration, $0) }.filter { seen.insert($0).inserted }

@@ -89,7 +89,8 @@ struct JoinHandlers: Handlers {
             let pool = try state.foundedPool()
             if let refusal = state.refusal(of: joiner.command, at: now) { throw APIRefusal(refusal) }
             return JoinCheckedDocument(
-                pool: pool.pool.description, poolName: pool.name, roles: state.token(for: joiner.command)?.token.roles.words ?? [],
+                pool: pool.pool.description, poolName: pool.name,
+                roles: state.token(for: joiner.command)?.token.roles.intersection(joiner.command.server.roles).words ?? [],
                 clockDifferenceMilliseconds: joiner.time.milliseconds - now.milliseconds,
                 members: state.activeServers.map { MemberDocument($0) },
                 warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, nil))

@@ -38,7 +38,8 @@ struct JoinReading: Sendable {
         isBoundToSecret = Cryptography.areEqual(code, try Self.code(document.signingRequestCode))
         queryHost = query.host
         let server = NewServer(
-            name: name, peerAddress: peer.description, apiAddress: query.description, roles: .all, key: key, storage: storage,
+            name: name, peerAddress: peer.description, apiAddress: query.description, roles: document.hypervisor == "witness" ? [] : .all,
+            key: key, storage: storage,
             hardware: try Self.hardware(document.hardware))
         command = JoinRequest(token: TokenID(document.tokenID), secret: SHA256Digest(of: secret), server: server)
     }

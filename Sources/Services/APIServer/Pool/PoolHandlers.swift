@@ -54,11 +54,12 @@ struct PoolHandlers: Handlers {
         try RequestValues.check(wanted.voters?.count ?? 0, "A pool can have", 0...7, "voters")
         var voters: [MemberReference] = []
         for name in wanted.voters ?? [] { voters.append(try References.server(named: name)) }
-        let change = PoolSettingsChange(
+        var change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,
             voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, allowedDiskPaths: wanted.allowDiskPaths ?? [],
             disallowedDiskPaths: wanted.disallowDiskPaths ?? [], correctsTime: wanted.correctTime ?? false,
             voters: wanted.voters == nil ? nil : voters, availability: try ProtectionReading.change(wanted.highAvailability))
+        if let capacity = wanted.capacity { change.capacity = try capacity.change() }
         return try await writes.write(.changeSettings(change), for: request) { state, _ throws(APIRefusal) in
             PoolSettingsDocument(state)
         }

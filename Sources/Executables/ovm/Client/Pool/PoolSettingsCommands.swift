@@ -89,6 +89,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Stop allowing users to attach disks from this device or folder. Repeatable.", valueName: "path"))
     var disallowDiskPath: [String] = []
     @OptionGroup var availability: AvailabilityArguments
+    @OptionGroup var capacity: CapacityOptions
     // The former names of the two options above still work.
     @Option(help: .private) var release: [String] = []
     @Option(help: .private) var unrelease: [String] = []
@@ -107,6 +108,7 @@ struct PoolSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard availability.request == nil else { return }
+        if capacity.change != nil { return }
         let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
@@ -120,6 +122,7 @@ struct PoolSetCommand: AsyncParsableCommand {
             allowDiskPaths: allowed.isEmpty ? nil : allowed, disallowDiskPaths: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
         change.highAvailability = availability.request
+        change.capacity = capacity.change
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.

@@ -21,8 +21,8 @@ struct PoolStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.look(options, watch) { client, console in
-            let pool = try await client.pool()
-            try console.show(pool) { PoolText.properties(of: pool) }
+            let status = try await client.status()
+            try console.show(status) { PoolText.properties(of: status.pool, room: status.room) }
         }
     }
 }

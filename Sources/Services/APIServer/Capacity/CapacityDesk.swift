@@ -1,0 +1,130 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import FoundationEssentials
+import PoolModel
+import PoolStateMachine
+import UsageRecords
+
+/// Limits a kind of work to a tenth of the time, after a first half second.
+struct WorkBudget: Sendable {
+    private var freeAt: ContinuousClock.Instant?
+
+    /// The time until more work is allowed. Zero or less if it is allowed now.
+    func wait(at now: ContinuousClock.Instant = .now) -> Duration { freeAt.map { $0 - now } ?? .zero }
+
+    mutating func note(_ work: Duration, at now: ContinuousClock.Instant = .now) {
+        let earliest = now - .seconds(5)
+        freeAt = max(freeAt ?? earliest, earliest) + work * 10
+    }
+}
+
+/// Computes the room for one failure and the plan of the balance, one at a time, and shares the results among all readers.
+///
+/// A result stays in use while the state is the same, and while its budget is used up. So no number of requests makes it expensive.
+actor CapacityDesk {
+    /// A plan, with the servers whose measurements are missing in it.
+    struct Balance: Sendable {
+        let plan: BalancePlan
+        let missing: [String]
+    }
+
+    private typealias Loads = [VirtualMachineID: Int]
+
+    /// The period whose average CPU time counts.
+    private static let windowSeconds: Int64 = 600
+    /// The time for which measurements are used again. Servers measure no more often.
+    private static let freshness = Duration.seconds(UsageHistory.shortStep)
+
+    private let monitoring: APIMonitoring
+    private let clock: any ClockPort
+    private var room: (index: LogIndex, result: FailureRoom)?
+    private var roomBudget = WorkBudget()
+    private var balance: (index: LogIndex, measuredAt: ContinuousClock.Instant, result: Balance)?
+    private var balanceBudget = WorkBudget()
+    private var own: (at: ContinuousClock.Instant, loads: Loads)?
+    private var measured: (at: ContinuousClock.Instant, loads: Loads, missing: [String])?
+    private var isMeasuring = false
+
+    init(_ monitoring: APIMonitoring, clock: any ClockPort) {
+        self.monitoring = monitoring
+        self.clock = clock
+    }
+
+    /// The room for one failure, with the machines of all accounts.
+    func room(in state: PoolView) -> (index: LogIndex, result: FailureRoom) {
+        if let room, room.index >= state.appliedIndex || roomBudget.wait() > .zero { return room }
+        let began = ContinuousClock.now
+        let found = (index: state.appliedIndex, result: state.roomForOneFailure())
+        roomBudget.note(.now - began)
+        room = found
+        return found
+    }
+
+    /// - Parameter mayBeOlder: false for a plan that will be carried out. The call then waits for the budget.
+    /// - Returns: nil if the reader does not see the whole pool.
+    func balance(in state: PoolView, on server: ServerID, mayBeOlder: Bool) async -> Balance? {
+        guard state.isComplete, let measured = await measure(state, on: server) else { return nil }
+        while true {
+            if let balance, balance.index >= state.appliedIndex, balance.measuredAt >= measured.at { return balance.result }
+            guard balanceBudget.wait() > .zero else { break }
+            if mayBeOlder, let balance { return balance.result }
+            do { try await Task.sleep(for: balanceBudget.wait()) } catch { return nil }
+        }
+        let began = ContinuousClock.now
+        guard let plan = state.balancePlan(measured: measured.loads, at: clock.now().wall) else { return nil }
+        balanceBudget.note(.now - began)
+        let result = Balance(plan: plan, missing: measured.missing)
+        balance = (state.appliedIndex, measured.at, result)
+        return result
+    }
+
+    /// The recent CPU time of the machines that ran on this server, in thousandths of a CPU.
+    func ownLoads() async -> [VirtualMachineID: Int] {
+        if let own, .now - own.at < Self.freshness { return own.loads }
+        // Requests that arrive during the reading get the former values.
+        if let former = own { own = (.now, former.loads) }
+        let since = clock.now().wall.milliseconds / 1_000 - Self.windowSeconds
+        let loads = await monitoring.history?.averages(since: since).mapValues(\.processors) ?? [:]
+        own = (.now, loads)
+        return loads
+    }
+
+    /// Asks all servers at once. Further callers wait for that round. Nil if the task is cancelled.
+    private func measure(_ state: PoolView, on here: ServerID) async -> (at: ContinuousClock.Instant, loads: Loads, missing: [String])? {
+        while isMeasuring {
+            do { try await Task.sleep(for: .milliseconds(50)) } catch { return nil }
+        }
+        if let measured, .now - measured.at < Self.freshness { return measured }
+        isMeasuring = true
+        defer { isMeasuring = false }
+        var (loads, missing) = (Loads(), [String]())
+        await withTaskGroup(of: (Server, Loads?).self) { group in
+            for server in state.activeServers where !server.isWitness && server.death == nil {
+                group.addTask { (server, server.id == here ? await self.ownLoads() : await self.loads(on: server)) }
+            }
+            for await (server, found) in group {
+                if found == nil { missing.append(server.name.text) }
+                // A machine that has just migrated has measurements on two servers.
+                for (machine, load) in found ?? [:] where state.storedMachine(machine)?.machine.placement?.server == server.id {
+                    loads[machine] = load
+                }
+            }
+        }
+        guard !Task.isCancelled else { return nil }
+        measured = (.now, loads, missing.sorted())
+        return measured
+    }
+
+    private func loads(on server: Server) async -> Loads? {
+        guard server.isSessionOpen, server.isReachable,
+            let body = await monitoring.members?.read(CapacityAPI.showMachineLoads.path(), from: MemberDocument(server))
+        else { return nil }
+        do {
+            let machines = try APIJSON.decode(MachineLoadsDocument.self, from: Data(body)).machines
+            return Dictionary(machines.map { (VirtualMachineID($0.id), $0.processorsPermille) }) { first, _ in first }
+        } catch {
+            return nil
+        }
+    }
+}
