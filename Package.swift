@@ -97,7 +97,7 @@ let core: [Target] = [
     module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
         "AgentCore", layer: "Core", mayImport: ["PoolModel", "Leases", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
-        settings: fast),
+        exclude: ["Leasing/DESIGN.md"], settings: fast),
 ]
 
 let ports: [Target] = [
@@ -216,7 +216,7 @@ let executables: [Target] = [
         dependencies: dependencies([
             "AgentPorts", "AgentCore", "AgentRuntime", "ConsoleStreams", "PeerNetworking", "APIServer", "APIClient", "OpenIDConnect",
             "PoolSetup", "ServerDoctor", "SimulationKit",
-            "LeaseDevices",
+            "LeaseDevices", "Leases", "PoolMessages",
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
@@ -240,7 +240,8 @@ let testTargets: [Target] = [
     tests(of: "AgentCore", alsoImport: ["PoolModel", "Leases", "RaftCore", "PoolStateMachine", "MachineLifecycle"]),
     tests(of: "OpenSSLTransport", alsoImport: ["PoolModel", "NIOCore", "NIOPosix", "NIOEmbedded", "NIOTLS", "COpenSSL"]),
     tests(
-        of: "WireFormat", alsoImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"], exclude: ["Golden"]),
+        of: "WireFormat", alsoImport: ["AgentPorts", "Leases", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"],
+        exclude: ["Golden"]),
     tests(
         of: "SQLiteStorage",
         alsoImport: ["AgentPorts", "PrometheusMetrics", "PoolModel", "RaftCore", "AgentCore", "CSQLite"]),

@@ -35,7 +35,7 @@ struct AgentScene {
     struct Coding: PoolCoding {
         /// The state of the only snapshot.
         var state: PoolState?
-        let newestFormat = 1
+        var newestFormat = 1
 
         func bytes(of entry: PoolEntry) -> [UInt8] {
             switch entry.command {

@@ -25,7 +25,7 @@ import WireFormat
             .message(.progress(session: SessionNumber(3), WireSamples.progress)), .message(.progressTold(WireSamples.progress)),
             .message(.clock(PoolTime(milliseconds: 1_700_000_000_000))), .message(.relay(.forward(command), to: ServerID(3))),
         ]
-        frames += try WireSamples.consoleFrames() + WireSamples.transferFrames
+        frames += try WireSamples.consoleFrames() + WireSamples.transferFrames + WireSamples.leaseFrames
         let encoded = try frames.map { try PeerFrameCoding.encode($0) }
         var random = Alterations()
         var refused = 0

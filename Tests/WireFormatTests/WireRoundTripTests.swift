@@ -82,7 +82,7 @@ struct WireRoundTripTests {
             .message(.members([try WireSamples.member(2), try WireSamples.member(3)], index: LogIndex(7))),
         ]
 
-        frames += try WireSamples.consoleFrames() + WireSamples.transferFrames
+        frames += try WireSamples.consoleFrames() + WireSamples.transferFrames + WireSamples.leaseFrames
         for frame in frames {
             #expect(try PeerFrameCoding.decode(PeerFrameCoding.encode(frame)) == frame)
         }

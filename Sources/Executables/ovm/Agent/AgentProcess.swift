@@ -51,6 +51,28 @@ struct AgentProcess {
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
         directory.endJoining()
+        do {
+            try await run(configuration)
+        } catch {
+            await askForLease(configuration, haltedBy: error)
+            throw error
+        }
+    }
+
+    /// A halted agent does not exit while protected machines need it. Without slots they would freeze.
+    private func askForLease(_ configuration: AgentConfiguration, haltedBy cause: any Error) async {
+        do {
+            let leases = try AgentLeases(configuration, directory)
+            guard leases.hasNote else { return }
+            let network = try makeNetwork(configuration, try readCertificates(configuration), MultiThreadedEventLoopGroup.singleton.next())
+            try await leases.askWhileHalted(by: cause, over: network)
+            await network.close()
+        } catch {
+            log.error("The halted agent cannot ask for the lease of this server. \(Refusal.sentence(for: error))")
+        }
+    }
+
+    private func run(_ configuration: AgentConfiguration) async throws {
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding(), factory: store)
         // The agent and its peers have this loop to themselves. Clients use other threads, so that they cannot delay a heartbeat.
         let watch = LoopWatch(store)
@@ -137,6 +159,7 @@ struct AgentProcess {
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
+        let (leases, boot) = (try AgentLeases(configuration, directory), try await hypervisor.bootIdentifier())
         log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
         do {
             try await serve(
@@ -144,6 +167,7 @@ struct AgentProcess {
                 beside: [
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
+                    { await leases.keepNote(boot: boot, loop) },
                     { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])
@@ -272,7 +296,10 @@ struct AgentProcess {
         let identity = AgentIdentity(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server),
             storage: try UniqueIdentifier.required(configuration.storage), hardware: try await hypervisor.hardwareIdentifier(),
-            boot: try await hypervisor.bootIdentifier(), run: .random(), version: ProgramVersion.text)
+            boot: try await hypervisor.bootIdentifier(), run: .random(), version: ProgramVersion.text,
+            generation: configuration.poolGeneration)
+        let leases = try AgentLeases(configuration, directory)
+        try await leases.checkLog(stored, of: identity)
         let clock = SystemClock()
         // A witness reports no repositories, even if it has mounted one.
         let volumes = configuration.hypervisor == .witness ? nil : volumes
@@ -284,7 +311,8 @@ struct AgentProcess {
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         var ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
-            stateSnapshots: WireStateSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks)
+            stateSnapshots: WireStateSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks,
+            holder: leases.makeHolder(), slots: leases.slots)
         ports.power = power
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
     }

@@ -19,6 +19,9 @@ struct AgentRunCommand: AsyncParsableCommand {
 
             After the server boots, the agent waits up to 5 minutes for Xen. If Xen is still not ready, the agent stops with exit status 1.
 
+            If an error halts the agent while protected machines run here, it does not exit. It logs the error, and only renews \
+            the server's lease until you restart it.
+
             Exit status 0: the agent stopped normally.
             Exit status 1: an error stopped the agent. The end of the output shows the error. Fix the cause before you restart the \
             agent.

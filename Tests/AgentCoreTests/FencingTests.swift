@@ -1,0 +1,215 @@
+import AgentCore
+import Leases
+import PoolModel
+import PoolStateMachine
+import RaftCore
+import Testing
+
+@Suite("The master's decision to fence a server (fencing: FENCED)")
+struct FencingTests {
+    private static let wait = LeaseScene.timing.wait
+
+    /// A pool, and a follower with a protected machine.
+    private static func scene(servers: Int = 3, withSlots: Bool = true) throws -> (LeaseScene, LeaseServer, VirtualMachineID) {
+        let scene = try LeaseScene(servers: servers, withSlots: withSlots)
+        let server = scene.followers()[0]
+        let machine = try scene.start(on: server)
+        try #require(try scene.state().protectedMachines(on: server.id) == [machine])
+        return (scene, server, machine)
+    }
+
+    private static func fence(of server: LeaseServer, in scene: LeaseScene, atMost limit: Duration = .seconds(20)) throws -> (
+        at: MonotonicInstant, cause: FenceCause
+    ) {
+        try scene.elapse(atMost: limit) { $0.fences[server.id] != nil }
+        return try #require(scene.fences[server.id])
+    }
+
+    @Test("FENCED comes T after the last renewal, and at most half a second later", arguments: [true, false])
+    func powerCut(withSlots: Bool) throws {
+        let (scene, server, _) = try Self.scene(withSlots: withSlots)
+        scene.elapse(.seconds(2))
+        server.powerOff()
+        let fence = try Self.fence(of: server, in: scene)
+
+        #expect(fence.cause == .leaseEnded)
+        #expect((Self.wait...Self.wait + .milliseconds(withSlots ? 501 : 1)).contains(fence.at - server.renewedAt))
+        try scene.elapse(atMost: .seconds(1)) { $0.servers.contains { $0.running == 1 } }
+    }
+
+    @Test("a new master waits T from its own election")
+    func newMaster() throws {
+        let (scene, server, _) = try Self.scene(withSlots: false)
+        server.powerOff()
+        scene.elapse(.seconds(5))
+        let election = scene.now
+        scene.step(.transferMastership(target: scene.followers()[0].id), on: try scene.master())
+
+        #expect(try Self.fence(of: server, in: scene).at - election >= Self.wait)
+    }
+
+    @Test("a server without protected machines is not fenced")
+    func nothingToFree() throws {
+        let scene = try LeaseScene()
+        let server = scene.followers()[0]
+        try scene.start(on: server, .off)
+        server.powerOff()
+        scene.elapse(.seconds(10))
+
+        #expect(scene.fences.isEmpty)
+    }
+
+    @Test("one way of renewal is enough, and the master reports which one it is", arguments: [LeaseRenewal.storage, .master])
+    func oneWay(_ renewal: LeaseRenewal) throws {
+        let (scene, server, _) = try Self.scene()
+        try scene.elapse { try $0.record(of: server).lease.renewal == .both }
+        (server.hasNetwork, server.writesSlots) = (renewal == .master, renewal == .storage)
+        scene.elapse(.seconds(10))
+
+        #expect(scene.fences.isEmpty && server.status?.freezeCount == 0)
+        #expect(try scene.record(of: server).lease.renewal == renewal)
+    }
+
+    @Test("nobody is fenced by time while no server can read the slots, and beats of that time count when they are read")
+    func unreadableSlots() throws {
+        let (scene, server, _) = try Self.scene()
+        for reader in scene.servers { reader.readsSlots = false }
+        server.hasNetwork = false
+        scene.elapse(.seconds(12))
+        server.powerOff()
+        scene.elapse(.seconds(9))
+        #expect(scene.fences.isEmpty)
+        #expect(try scene.master().notices.count { $0.code == Message.fencingNeedsSlots.code } == 1)
+
+        let repair = scene.now
+        try scene.master().readsSlots = true
+        #expect(try Self.fence(of: server, in: scene).at - repair >= Self.wait)
+    }
+
+    @Test("a master that cannot read the slots has another server read them")
+    func helper() throws {
+        let (scene, server, _) = try Self.scene()
+        try scene.master().readsSlots = false
+        server.hasNetwork = false
+        scene.elapse(.seconds(10))
+        #expect(scene.fences.isEmpty)
+
+        server.powerOff()
+        #expect((Self.wait...Self.wait + .seconds(1)).contains(try Self.fence(of: server, in: scene).at - server.renewedAt))
+    }
+
+    @Test("a read that began before the end of the wait proves no silence")
+    func slowRead() throws {
+        let (scene, server, _) = try Self.scene()
+        let master = try scene.master()
+        master.readsSlots = false
+        server.powerOff()
+        scene.elapse(.seconds(5))
+        var early: (message: PeerMessage, from: ServerID)?
+        scene.passes = { message, from, _ in
+            guard case .lease(.slotsRead) = message else { return true }
+            early = early ?? (message, from)
+            return false
+        }
+        scene.elapse(.seconds(5))
+        let read = try #require(early)
+        scene.step(.received(read.message, from: read.from), on: master)
+        scene.elapse(.seconds(1))
+
+        #expect(scene.fences.isEmpty)
+    }
+
+    @Test("an empty slot proves no silence, because the server may write to other storage")
+    func emptySlot() throws {
+        let (scene, server, _) = try Self.scene()
+        server.powerOff()
+        scene.slots[try #require(try scene.record(of: server).lease.slot)] = .empty
+        scene.elapse(.seconds(10))
+
+        #expect(scene.fences.isEmpty)
+    }
+
+    @Test("\"ended\" of another generation or session does not shorten the wait", arguments: [true, false])
+    func foreignEnded(isOtherGeneration: Bool) throws {
+        let (scene, server, _) = try Self.scene()
+        let record = try scene.record(of: server)
+        let generation = isOtherGeneration ? PoolGeneration.first.following(1) : .first
+        server.powerOff()
+        let start = scene.now
+        scene.slots[try #require(record.lease.slot)] = .beat(
+            Beat(
+                owner: SlotOwner(pool: AgentScene.pool, generation: generation, server: server.id),
+                session: isOtherGeneration ? record.session : SessionNumber(1), boot: server.boot, counter: 0, terms: 0, logIndex: .zero,
+                isEnded: true))
+
+        #expect(try Self.fence(of: server, in: scene).at - start >= Self.wait)
+    }
+
+    @Test("the master waits a minute longer if more than a third fall silent, also after one of them is back")
+    func massSilence() throws {
+        let (scene, server, _) = try Self.scene(servers: 5, withSlots: false)
+        let other = scene.followers()[1]
+        (server.hasNetwork, other.hasNetwork) = (false, false)
+        scene.elapse(.seconds(10))
+        other.hasNetwork = true
+
+        let silence = try Self.fence(of: server, in: scene, atMost: .seconds(70)).at - server.renewedAt
+        #expect((Self.wait + .seconds(60)...Self.wait + .seconds(61)).contains(silence))
+    }
+
+    @Test("a master that was stalled begins its waits again")
+    func stalledPool() throws {
+        let (scene, server, _) = try Self.scene(withSlots: false)
+        scene.stall(.seconds(30))
+        scene.step(.timePassed, on: try scene.master())
+        scene.elapse(.seconds(5))
+
+        #expect(scene.fences.isEmpty && server.running == 1)
+    }
+
+    @Test("an order frees the machines without the wait, over the network or over the slots", arguments: [true, false])
+    func order(hasNetwork: Bool) throws {
+        let (scene, server, _) = try Self.scene(withSlots: !hasNetwork)
+        scene.elapse(.seconds(1))
+        server.hasNetwork = hasNetwork
+        let start = scene.now
+        try scene.submit(.server(.numbered(server.id), .fence(try scene.record(of: server).session)))
+        let fence = try Self.fence(of: server, in: scene)
+
+        #expect(fence.cause == .requested && fence.at - start < .seconds(3))
+        #expect(hasNetwork || server.running == 0)
+    }
+
+    @Test("a server without both networks gets an order after 30 s")
+    func networksLost() throws {
+        let (scene, server, _) = try Self.scene()
+        server.hasNetwork = false
+        scene.hold(.hostRead(hasWatchdog: true, hasGuestNetwork: false), on: server)
+        let start = scene.now
+        let fence = try Self.fence(of: server, in: scene, atMost: .seconds(40))
+
+        #expect(fence.cause == .networkLost && fence.at - start >= .seconds(30) && server.running == 0)
+    }
+
+    @Test("a server that alone lacks a repository for a minute tries to migrate its machines, and then gives them up")
+    func repositoryLost() throws {
+        let (scene, server, _) = try Self.scene()
+        scene.step(.factsRead(AgentScene.facts), on: server)
+        let start = scene.now
+        let fence = try Self.fence(of: server, in: scene, atMost: .seconds(200))
+
+        #expect(fence.cause == .storageLost && fence.at - start >= .seconds(60))
+        #expect(try scene.state().tasks.values.contains { $0.kind == .migrate })
+    }
+
+    @Test("beats keep an operator from declaring a server dead")
+    func beatsAreSignsOfLife() throws {
+        let (scene, server, _) = try Self.scene()
+        server.hasNetwork = false
+        scene.elapse(.seconds(5))
+        scene.expectsRefusal = true
+        try scene.submit(.declareDead(server: server.id, session: try scene.record(of: server).session))
+
+        #expect(try scene.record(of: server).death == nil)
+    }
+}
