@@ -131,6 +131,7 @@ enum OpenAPIExample {
         "totalMemoryMiB": 16_384, "reservedMemoryMiB": 1_024, "processors": 8,
         "coresPerSocket": 4, "threadsPerCore": 2, "capacityMiB": 102_400, "overcommitRatio": 4,
         "voterLimit": 5, "voterReplacementSeconds": 600, "changedAt": 117, "status": 404, "index": 117, "Meta.servers": 12,
+        "balanceThreshold": 20, "balanceQuietSeconds": 900,
         "through": 117, "term": 3,
         "memory": 812_500, "network": 990_000, "disk": 1_000_000,
         "Shares.virtualCPUs": 937_500, "score": 812_500, "permille": 350, "ttlSeconds": 10_800, "total": 3, "reachable": 3,

@@ -176,6 +176,7 @@ enum OpenAPIProblems {
         "attachDisk": devicesWhileStarting, "detachDisk": devicesWhileStarting, "insertMedium": devicesWhileStarting,
         "ejectMedium": devicesWhileStarting, "attachInterface": devicesWhileStarting, "detachInterface": devicesWhileStarting,
         "cancelTask": PoolRefusal(.taskNotCancellable, .taskHasEnded(task: 12, state: PoolTaskState.cancelled)),
+        "applyBalance": PoolRefusal(.maintenanceRefused, .poolHasTask(task: 12, kind: PoolTaskKind.balance)),
         "createRule": PoolRefusal(.ruleNameTaken, .ruleExists(rule: "spread-web")),
         "createAccount": PoolRefusal(.accountNameTaken, .accountExists(account: "anna")),
         "replaceToken": accountExpired, "addAccessToken": accountExpired,
