@@ -76,7 +76,8 @@ struct ProtectionKeeper {
             for var machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
                 // The lease of the former terms says nothing about the new ones.
                 if hasNewTerms, machine.placement?.protection != .off { machine.placement?.protection = .wanted(since: state.appliedIndex) }
-                machine.placement?.protection = isAvailable ? Self.protection(of: machine, state) : .off
+                let protection = isAvailable ? Self.protection(of: machine, state) : .off
+                machine.placement?.protection = protection
                 state.machines.store(machine, at: state.appliedIndex)
             }
         }
