@@ -160,6 +160,7 @@ struct ProtectionTests {
         scene.apply(.repository(.named(try #require(RepositoryName("main"))), .remove))
 
         #expect(scene.state.leaseTerms == nil && scene.protection(of: machine) == .off)
+        #expect(scene.state.events.events.last?.message.includes(.protectionOfPoolEnded) == true)
     }
 
     @Test("a stopped agent keeps the protection only if its holder has slots", arguments: [false, true])

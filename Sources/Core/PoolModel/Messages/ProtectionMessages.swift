@@ -21,6 +21,7 @@ extension Message {
     package static let protectionIsOff = Message(code: "protection-is-off")
     package static let protectionNeedsSlots = Message(code: "protection-needs-slots")
     package static let protectionNeedsVoters = Message(code: "protection-needs-voters")
+    package static let protectionOfPoolEnded = Message(code: "protection-of-pool-ended")
     package static let protectionRefused = Message(code: "protection-refused")
     package static let protectionSet = Message(code: "protection-set")
     package static let renewalChanged = Message(code: "renewal-changed")

@@ -62,6 +62,10 @@ struct ProtectionKeeper {
         }
         keepSlots(&state)
         let (hasNewTerms, isAvailable) = (state.leaseTerms != terms, state.protection.isAvailable)
+        if wasAvailable, !isAvailable, state.settings.availability.isOn {
+            state.context.note(
+                .pool, state.pool?.name ?? "", .settingChanged, .protectionOfPoolEnded(reason: state.protection.obstacleOfPool))
+        }
         var affected = hasNewTerms || isAvailable != wasAvailable ? state.servers.keys.sorted() : []
         if affected.isEmpty, isAvailable {
             if case .holder(let id) = subject { affected = [id] }

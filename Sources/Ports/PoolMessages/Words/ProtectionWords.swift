@@ -27,8 +27,8 @@ enum ProtectionWords {
         .holderMissing: "The lease holder does not run on server {server}. => Start it there: `systemctl start ovm-lease-holder`.",
         .holderWithoutSlots: "Server {server} cannot write to the slots in {path}. => Mount or connect that storage on {server}.",
         .holderWithoutWatchdog: """
-        The lease holder of server {server} cannot set Xen's watchdog. => Stop other programs that use the watchdog there: `systemctl \
-        disable --now xen-watchdog`.
+        The lease holder of server {server} cannot set Xen's watchdog. => Another program may use the watchdog. To see the cause, \
+        run `journalctl -u ovm-lease-holder` there.
         """,
         .leaseLengthChanged: "The length of a lease was changed from {former} ms to {milliseconds} ms.",
         .leaseLengthOutOfRange: "A lease lasts 3 to 60 seconds. => Choose a length in this range, or the profile fast, normal or patient.",
@@ -55,6 +55,7 @@ enum ProtectionWords {
         Protection needs three voters, but the pool has {count}. => {limited?Allow more voters[: `ovm pool set --voters auto --voter-limit 5`]|Add a \
         server. A small computer without Xen is enough[: `ovm pool token create`]}.{@pool-set}
         """,
+        .protectionOfPoolEnded: "The pool protects no virtual machine any more. {reason}",
         .protectionRefused: "Virtual machine {vm} cannot be protected. {reason}",
         .protectionSet: "Its protection is now set to {wish}.",
         .renewalChanged: "Server {server} {renewal:renewal}.",
