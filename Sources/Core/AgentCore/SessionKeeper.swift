@@ -180,6 +180,9 @@ extension Agent {
             if standsHolderDown(&effects) { return }
         }
         stopping?.isDone = true
+        // These writes have not left this server, so their clients can safely send them to another one.
+        effects += requests.unnamed.map { .answerWrite($0.client, .notTaken(cause: .agentIsStopping)) }
+        requests.unnamed = []
         effects.append(.goodbye)
         effects.append(.stopped)
     }

@@ -60,6 +60,10 @@ export const ACTIONS = table({
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
   "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },
   fence: { word: "Fence", icon: "error", danger: DESTRUCTIVE },
+  "reboot-servers": {
+    word: "Reboot", icon: "reboot", danger: DESTRUCTIVE,
+    warning: "The pool migrates the machines of a server away, reboots the server, and brings them back. It stops at the first failure.",
+  },
   "declare-dead": { word: "Declare dead", icon: "error", danger: DESTRUCTIVE },
   detach: { word: "Detach", danger: DESTRUCTIVE },
   "delete-machine": deletion("", "The pool forgets the machine and its configuration. This cannot be undone."),

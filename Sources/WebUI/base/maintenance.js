@@ -29,3 +29,10 @@ export function maintenanceNote(server, view) {
   const isMaster = server.isMaster || view.master === name;
   return `${name} is empty. You can switch it off now.${isMaster ? " Another server then becomes the master by itself." : ""}`;
 }
+
+/**
+ * Says whether a server needs a reboot, or goes down. Returns nothing otherwise.
+ * @param {API.Server} server
+ */
+export const rebootNote = ({ isGoingDown, rebootReasons }) =>
+  isGoingDown ? "Going down" : rebootReasons && `Reboot needed (${rebootReasons.join(", ")})`;

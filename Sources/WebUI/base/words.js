@@ -160,6 +160,9 @@ const TASKS = {
   resize: "Change size",
   migrate: "Migrate",
   "change-device": "Change device",
+  return: "Bring machines back to",
+  "shut-down-server": "Shutdown of",
+  "reboot-pool": "Rolling reboot of",
 };
 /** @param {API.Task["kind"]} kind */
 export const taskWord = (kind) => TASKS[kind] ?? kind.replaceAll("-", " ").replace(/^./, (letter) => letter.toUpperCase());

@@ -1,97 +1,24 @@
 // One server: its machines as a picture, its hardware, and maintenance.
 import { html, useState } from "../base/preact.js";
-import { act, allows } from "../base/actions.js";
-import { get, part, request } from "../base/api.js";
+import { part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { bandwidth, count, digits, serverStatus, size, withRemedy } from "../base/words.js";
-import { arrivalNote, maintenanceNote } from "../base/maintenance.js";
-import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
+import { maintenanceNote, rebootNote } from "../base/maintenance.js";
+import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
-import { Dialog, Field, Menu } from "../components/dialog.js";
+import { Field, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
+import { MaintenanceDialog, MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
 import { MemoryBar } from "../components/picture.js";
 import { FenceDialog, leaseNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
-
-/**
- * Before a server goes into maintenance: which machines can leave, and why others cannot.
- * @param {{ server: API.Server, view: PoolView, onClose: () => void }} props
- */
-function MaintenanceDialog({ server, view, onClose }) {
-  const { value, problem } = useReading(
-    (signal) => get(`/servers/${part(server.name)}`, undefined, signal),
-    server.name,
-    view.index,
-  );
-  const [failure, setFailure] = useState(/** @type {Problem} */ (null));
-  const placed = value?.machines ?? [];
-  const leaving = placed.filter(
-    (entry) => !entry.blockedReason && allows(view.named("machines", entry.name) ?? { operations: [] }, "migrate"),
-  );
-  const staying = placed.filter((entry) => !leaving.includes(entry));
-  const arrival = arrivalNote(server, view);
-  const begin = async (/** @type {boolean} */ withMigration) => {
-    try {
-      await request("PUT", `/servers/${part(server.name)}/maintenance`);
-      // The pool chooses a target for each machine. A refusal is shown beside the machine.
-      if (withMigration) leaving.forEach((entry) => act(view.named("machines", entry.name), "migrate", {}));
-      onClose();
-    } catch (error) {
-      setFailure(error);
-    }
-  };
-  return html`
-    <${Dialog} title=${`Maintenance of ${server.name}`} onClose=${onClose}>
-      <div class="fields">
-        <${ProblemBox} problem=${problem ?? failure} />
-        <p>No machine starts on ${server.name} during its maintenance. Its machines run on until they leave.</p>
-        ${leaving.length > 0 && html`
-          <h3>${count(leaving.length, "machine")} can leave</h3>
-          <ul class="names">
-            ${leaving.map((entry) => html`
-              <li key=${entry.name}>
-                <${Icon} name="done" size=${16} />
-                ${entry.name}
-              </li>
-            `)}
-          </ul>
-        `}
-        ${staying.length > 0 && html`
-          <h3>${count(staying.length, "machine")} cannot leave</h3>
-          <ul class="names">
-            ${staying.map((entry) => html`
-              <li key=${entry.name}>
-                <${Icon} name="close" size=${16} />
-                ${entry.name}
-                <span>${entry.blockedReason ?? "It does not run."}</span>
-              </li>
-            `)}
-          </ul>
-        `}
-        ${arrival && html`<p class="note">${arrival} The maintenance does not stop this migration.</p>`}
-        ${value && !placed.length && !arrival && html`<p class="note">No machine is on this server.</p>`}
-      </div>
-      <footer>
-        <${Button} onClick=${onClose}>Cancel<//>
-        <${Button} kind=${leaving.length ? "" : "primary"} onClick=${() => begin(false)}>
-          Only begin
-        <//>
-        ${leaving.length > 0 && html`
-          <${Button} kind="primary" onClick=${() => begin(true)}>
-            Begin, and migrate ${digits(leaving.length)}
-          <//>
-        `}
-      </footer>
-    <//>
-  `;
-}
 
 /** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
 function DeadDialog({ server, view, onClose }) {
@@ -255,6 +182,7 @@ export function ServerScreen({ name }) {
     `;
   const mayChange = mayAct(session, "manager") && !view.blockedReason;
   const end = () => request("DELETE", `/servers/${part(name)}/maintenance`).then(() => setProblem(null), setProblem);
+  const bringBack = () => request("POST", `/servers/${part(name)}/return`).then(() => setProblem(null), setProblem);
   const rename = (/** @type {string} */ next) => request("PATCH", `/servers/${part(name)}`, { body: { name: next } });
   const remove = () => leaveAfter(() => request("DELETE", `/servers/${part(name)}`).then(() => go("/ui/servers"))).catch(setProblem);
   const machines = view.machinesOn(name);
@@ -269,9 +197,17 @@ export function ServerScreen({ name }) {
       <a href="/ui/servers">Servers</a>
     </p>
     <${Heading} title=${name} note=${server.isMaster || view.master === name ? "Server Pool Master" : undefined}>
+      ${mayChange && server.inMaintenance && machines.length > 0 && html`
+        <${Button} onClick=${() => setDialog("maintenance")}>Evacuate<//>
+      `}
+      ${mayChange && server.evacuated && server.isReachable && html`
+        <${Button} kind="primary" onClick=${bringBack}>
+          ${server.inMaintenance ? "End, and bring back" : "Bring back"} ${count(server.evacuated.length, "machine")}
+        <//>
+      `}
       ${mayChange &&
         (server.inMaintenance ? html`
-          <${Button} kind="primary" onClick=${end}>
+          <${Button} kind=${server.evacuated ? "" : "primary"} onClick=${end}>
             End maintenance
           <//>
         ` : html`
@@ -283,6 +219,7 @@ export function ServerScreen({ name }) {
           items=${[
             ["Rename", "edit", () => setDialog("rename")],
             server.lease?.protectedMachines > 0 && menuItem("fence", () => setDialog("fence")),
+            server.isReachable && menuItem("reboot-servers", () => setDialog("reboot")),
             !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),
           ]}
@@ -290,6 +227,7 @@ export function ServerScreen({ name }) {
       `}
     <//>
     <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
+    <${MaintenanceTasks} view=${view} name=${name} mayChange=${mayChange} />
     ${(server.failedChecks ?? []).map((check) => html`
       <div class="advice" key=${check.code}>
         <${Icon} name="error" />
@@ -311,6 +249,7 @@ export function ServerScreen({ name }) {
           ["Virtual CPUs", `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
           ["Network", bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
           ["Lease", leaseNote(server.lease)],
+          ["Reboot", rebootNote(server)],
           ["Domains that the pool did not start", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
         ]}
       />
@@ -318,6 +257,7 @@ export function ServerScreen({ name }) {
     <${LoadCard} title="Load of the last day" query=${{ server: name }} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
+    ${dialog === "reboot" && html`<${RebootDialog} name=${name} onClose=${() => setDialog(null)} />`}
     ${dialog === "rename" && html`<${RenameDialog} name=${name} list="/ui/servers" send=${rename} onClose=${() => setDialog(null)} />`}
     ${dialog === "fence" && html`<${FenceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}

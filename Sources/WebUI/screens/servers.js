@@ -1,6 +1,7 @@
 // All servers with their load, and the rules between machines.
 import { html, useState } from "../base/preact.js";
 import { part, request } from "../base/api.js";
+import { rebootNote } from "../base/maintenance.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, percent, serverStatus, size } from "../base/words.js";
@@ -8,6 +9,7 @@ import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/ba
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
+import { MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
 import { Rows } from "../components/rows.js";
 import { Balance, Failures } from "./capacity.js";
 
@@ -46,6 +48,16 @@ const COLUMNS = [
     id: "cpus",
     title: "Virtual CPUs",
     draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
+  },
+  {
+    id: "versions",
+    title: "Versions",
+    draw: (server) => html`
+      <span class="phase">
+        <span>Xen ${server.facts?.hypervisor ?? "unknown"}, ovm ${server.session?.agentVersion ?? "unknown"}</span>
+        ${rebootNote(server) && html`<${Status} status=${{ symbol: "reboot", tone: "warn", word: rebootNote(server) }} />`}
+      </span>
+    `,
   },
 ];
 
@@ -189,11 +201,16 @@ export function ServersScreen() {
   const view = usePool();
   const session = useSession();
   const broken = view.list("rules").filter((rule) => rule.broken.length).length;
+  const [isRebooting, setIsRebooting] = useState(false);
+  const mayChange = mayAct(session, "manager") && !view.blockedReason;
   return html`
     <${Heading}
       title="Servers"
-      note=${view.pool && `${count(view.servers.size, "server")}, ${size(view.pool.free.memoryMiB)} free`}
-    />
+      note=${view.pool && `${count(view.servers.size, "server")}, ${size(view.pool.free.memoryMiB)} free`}>
+      ${mayChange && html`<${Button} icon="reboot" onClick=${() => setIsRebooting(true)}>Rolling reboot<//>`}
+    <//>
+    <${MaintenanceTasks} view=${view} mayChange=${mayChange} />
+    ${isRebooting && html`<${RebootDialog} onClose=${() => setIsRebooting(false)} />`}
     <${Tabs}
       label="Servers and rules"
       tabs=${{
@@ -203,7 +220,7 @@ export function ServersScreen() {
         ...(session.account?.seesWholePool && { balance: ["Balance", Balance] }),
       }}
       view=${view}
-      canAct=${mayAct(session, "manager") && !view.blockedReason}
+      canAct=${mayChange}
     />
   `;
 }

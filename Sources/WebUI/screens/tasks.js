@@ -8,6 +8,7 @@ import { count, digits, duration, principalName, taskStatus, taskWord, withRemed
 import { Button, Empty, Heading, Progress, Time } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Status } from "../components/icon.js";
+import { SERVER_TASKS } from "../components/maintenance.js";
 import { Rows } from "../components/rows.js";
 
 /** @param {API.Task} task */
@@ -30,6 +31,9 @@ const CANCELLABLE = new Set([
   "resize-volume",
   "create-disks",
   "create-template",
+  "reboot-pool",
+  "balance",
+  ...SERVER_TASKS,
 ]);
 /** @type {{ [kind in API.Volume["kind"]]?: string }} */
 const TABS = { disk: "disks", iso: "images", package: "templates" };
@@ -39,6 +43,8 @@ const TABS = { disk: "disks", iso: "images", package: "templates" };
  * @param {API.Task} task @param {PoolView} view
  */
 function pageOf(task, view) {
+  if (task.kind === "reboot-pool" || task.kind === "balance") return "/ui/servers";
+  if (SERVER_TASKS.has(task.kind)) return view.named("servers", task.target) && `/ui/servers/${part(task.target)}`;
   if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
   if (task.kind.endsWith("-template")) return "/ui/storage";
   if (task.kind.endsWith("-volume")) {

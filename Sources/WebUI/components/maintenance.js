@@ -1,0 +1,150 @@
+// Evacuations and rolling reboots: the questions before them, and their progress. The pool does the work, so the page may be closed.
+import { html, useState } from "../base/preact.js";
+import { get, part, request } from "../base/api.js";
+import { arrivalNote } from "../base/maintenance.js";
+import { count, digits, taskWord, withRemedy } from "../base/words.js";
+import { Button, ProblemBox, Progress, useReading } from "./basics.js";
+import { Confirmation, attempt } from "./confirmation.js";
+import { Check, Dialog } from "./dialog.js";
+import { Icon } from "./icon.js";
+
+/** @param {{ machines: API.StayingMachine[] }} props */
+const Staying = ({ machines }) => html`
+  <ul class="names">
+    ${machines.map((machine) => html`
+      <li key=${machine.name}>
+        <${Icon} name="close" size=${16} />
+        ${machine.name}
+        <span>${withRemedy(machine.cause, machine.remedy)}</span>
+      </li>
+    `)}
+  </ul>
+`;
+
+/**
+ * Before a server goes into maintenance: which machines cannot leave and why, and where the others go.
+ * @param {{ server: API.Server, view: PoolView, onClose: () => void }} props
+ */
+export function MaintenanceDialog({ server, view, onClose }) {
+  const { name } = server;
+  const { value: plan, problem } = useReading((signal) => get(`/servers/${part(name)}/evacuation`, undefined, signal), name, view.index);
+  const [failure, setFailure] = useState(/** @type {Problem} */ (null));
+  const { leaving = [], staying = [] } = plan ?? {};
+  const arrival = arrivalNote(server, view);
+  const begin = () => request("PUT", `/servers/${part(name)}/maintenance`).then(onClose, setFailure);
+  const evacuate = () => request("POST", `/servers/${part(name)}/evacuation`).then(onClose, setFailure);
+  return html`
+    <${Dialog} title=${`Maintenance of ${name}`} onClose=${onClose}>
+      <div class="fields">
+        <${ProblemBox} problem=${problem ?? failure} />
+        <p>No machine starts on ${name} during its maintenance. Its machines run on until they leave.</p>
+        ${staying.length > 0 && html`
+          <h3>${count(staying.length, "machine")} cannot leave</h3>
+          <${Staying} machines=${staying} />
+        `}
+        ${leaving.length > 0 && html`
+          <h3>${count(leaving.length, "machine")} can leave</h3>
+          <ul class="names">
+            ${leaving.map((machine) => html`
+              <li key=${machine.name}>
+                <${Icon} name="done" size=${16} />
+                ${machine.name}
+                <span>to ${machine.to}${machine.isLive ? "" : ", paused during the migration"}</span>
+              </li>
+            `)}
+          </ul>
+        `}
+        ${arrival && html`<p class="note">${arrival} The maintenance does not stop this migration.</p>`}
+        ${plan && !leaving.length && !staying.length && !arrival && html`<p class="note">No machine is on this server.</p>`}
+      </div>
+      <footer>
+        <${Button} onClick=${onClose}>Cancel<//>
+        ${!server.inMaintenance && html`<${Button} kind=${leaving.length ? "" : "primary"} onClick=${begin}>Only begin<//>`}
+        ${leaving.length > 0 && html`
+          <${Button} kind="primary" onClick=${evacuate}>
+            ${server.inMaintenance ? "Migrate" : "Begin, and migrate"} ${digits(leaving.length)}
+          <//>
+        `}
+      </footer>
+    <//>
+  `;
+}
+
+/**
+ * Before a rolling reboot: the servers in their order, and all reasons against it.
+ * @param {{ name?: string, onClose: () => void }} props `name` chooses one server
+ */
+export function RebootDialog({ name, onClose }) {
+  const [ifNeeded, setIfNeeded] = useState(false);
+  const [shutDown, setShutDown] = useState(false);
+  const { value: plan, problem } = useReading(
+    (signal) => get("/pool/reboot", { servers: name, ifNeeded, shutDown }, signal),
+    `${name} ${ifNeeded} ${shutDown}`,
+  );
+  const servers = plan?.servers ?? [];
+  return html`
+    <${Confirmation}
+      action="reboot-servers"
+      names=${[name ?? ""]}
+      title=${name ? `Reboot server ${name}?` : "Reboot one server after the other?"}
+      isDisabled=${!plan || plan.obstacles.length > 0}
+      onClose=${onClose}
+      onSubmit=${() => request("POST", "/pool/reboot", { body: { servers: servers.map((entry) => entry.server), shutDown } })}>
+      ${!name && html`
+        <${Check} label="Only the servers that need a reboot" checked=${ifNeeded} onChange=${() => setIfNeeded(!ifNeeded)} />
+      `}
+      <${Check}
+        label="Shut down the machines that cannot migrate, and start them again"
+        checked=${shutDown}
+        onChange=${() => setShutDown(!shutDown)}
+      />
+      <${ProblemBox} problem=${problem} />
+      ${servers.map(({ server, leaving, staying }, place) => html`
+        <div key=${server}>
+          <h3>${place + 1}. ${server}: ${count(leaving.length, "machine")} to migrate</h3>
+          ${staying.length > 0 && html`<${Staying} machines=${staying} />`}
+        </div>
+      `)}
+      ${(plan?.obstacles ?? []).map((obstacle) => html`
+        <div class="advice" key=${obstacle.text}>
+          <${Icon} name="error" />
+          <div>${obstacle.text}</div>
+        </div>
+      `)}
+    <//>
+  `;
+}
+
+/** @type {Set<API.Task["kind"]>} */
+export const SERVER_TASKS = new Set(["evacuate", "return", "shut-down-server"]);
+
+/**
+ * The newest task of the rolling reboot, and that of a server, while it runs or if it has failed within the last hour.
+ * @param {{ view: PoolView, name?: string, mayChange: boolean }} props
+ */
+export function MaintenanceTasks({ view, name, mayChange }) {
+  const tasks = view.once("tasks by number", () => [...view.tasks.values()].sort((a, b) => b.id - a.id));
+  const shown = [
+    tasks.find((task) => task.kind === "reboot-pool"),
+    tasks.find((task) => SERVER_TASKS.has(task.kind) && task.target === name),
+  ].filter((task) => task?.status === "running" || (task?.status === "failed" && Date.now() - Date.parse(task.endedAt) < 3_600_000));
+  const cancel = (/** @type {API.Task} */ task) =>
+    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+  return shown.map((task) =>
+    task.status === "failed" ? html`
+      <div class="advice" key=${task.id}>
+        <${Icon} name="error" />
+        <div><strong>${taskWord(task.kind)} ${task.target}:</strong> ${withRemedy(task.cause, task.remedy)}</div>
+      </div>
+    ` : html`
+      <section class="card state" key=${task.id}>
+        <div class="now">
+          <strong>${taskWord(task.kind)} ${task.target}</strong>
+          <p role="status">${withRemedy(task.cause, task.remedy)}</p>
+          ${mayChange && html`<${Button} kind="small ghost" onClick=${() => cancel(task)}>Cancel task<//>`}
+        </div>
+        <${Progress} permille=${task.progress?.permille} label=${`${taskWord(task.kind)} ${task.target}`} />
+      </section>
+    `,
+  );
+}
