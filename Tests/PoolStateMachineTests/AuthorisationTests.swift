@@ -38,6 +38,8 @@ struct AuthorisationTests {
     private static func managerCommands() throws -> [PoolCommand] {
         [
             .maintenance(server: PoolScene.two, isOn: true), .declareDead(server: PoolScene.two, session: SessionNumber(1)),
+            .maintain(.evacuate(.numbered(PoolScene.two))), .maintain(.bringBack(.numbered(PoolScene.two))),
+            .maintain(.rebootPool(PoolReboot())),
             .removeServer(PoolScene.two), .createRule(try PoolScene.rule(tags: ["a"])),
             .machine(.numbered(machine), .assign(owner: .named("ulla"), group: nil)),
             .addRepository(try StorageScene.repository("main")), .repository(.numbered(RepositoryID(99)), .remove),

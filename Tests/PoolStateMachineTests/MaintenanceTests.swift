@@ -1,0 +1,119 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@Suite("The steps of maintenance jobs")
+struct MaintenanceTests {
+    /// Three servers, and machines on `beta` that may run on each.
+    private struct Pool {
+        var scene: PoolScene
+        var ids: [VirtualMachineID] = []
+
+        init(memories: [Int]) throws {
+            scene = try PoolScene(servers: 3)
+            for (number, memory) in memories.enumerated() {
+                ids.append(try scene.runMachine("vm\(number)", memory: memory, on: PoolScene.two))
+                scene.apply(.changeMachine(ids[number], MachineChange(preferredServers: [])))
+            }
+        }
+
+        var job: MaintenanceJob { get throws { try #require(scene.state.maintenanceJobs.first) } }
+
+        mutating func advance(next: ServerID? = nil) throws {
+            scene.apply(.maintain(.advance(try job.task, step: try job.step, next: next)), by: .master(PoolScene.one))
+        }
+
+        mutating func report(_ report: PowerReport, of server: ServerID = PoolScene.two) {
+            scene.apply(.maintain(.report(server, scene.state.servers[server]?.session ?? .none, report)), by: .server(server))
+        }
+
+        /// Orders the reboot of the empty server `gamma`.
+        mutating func orderReboot() throws -> TaskID {
+            let task = try scene.task(scene.apply(.maintain(.rebootPool(PoolReboot(servers: [.numbered(PoolScene.three)])))))
+            try advance(next: PoolScene.three)
+            try advance()
+            try #require(scene.state.servers[PoolScene.three]?.maintenance.isRebootOrdered == true)
+            return task
+        }
+    }
+
+    @Test("the forecast gives the same room to no two machines")
+    func plansTogether() throws {
+        var pool = try Pool(memories: [3_000, 4_000])
+        pool.scene.apply(.maintenance(server: PoolScene.one, isOn: true))
+        _ = try pool.scene.runMachine("other", memory: 3_000, on: PoolScene.three)
+
+        let plan = PoolView(pool.scene.state, seenBy: .everything).evacuationPlan(of: try #require(pool.scene.state.servers[PoolScene.two]))
+
+        #expect(plan?.leaving.map(\.machine.text) == ["vm1"] && plan?.staying.map(\.machine.text) == ["vm0"])
+    }
+
+    @Test("a repeated step is void, and only the master takes steps")
+    func countsSteps() throws {
+        var pool = try Pool(memories: [1_000, 1_000])
+        let task = try pool.scene.task(pool.scene.apply(.maintain(.evacuate(.numbered(PoolScene.two)))))
+        let step = PoolCommand.maintain(.advance(task, step: 0, next: nil))
+
+        expectRefused(pool.scene.apply(step), .notAllowed)
+        for _ in 0..<2 { pool.scene.apply(step, by: .master(PoolScene.one)) }
+
+        #expect(try pool.job.running.count == 1)
+    }
+
+    @Test("a target that goes down loses its migration, and the machine goes to another server")
+    func avoidsServerGoingDown() throws {
+        var pool = try Pool(memories: [1_000])
+        pool.report(.goingDown(mayMigrate: true))
+        try pool.advance()
+        let first = try #require(pool.scene.state.machines[pool.ids[0]]?.migration?.target)
+
+        pool.report(.goingDown(mayMigrate: true), of: first)
+        pool.scene.observe(pool.ids[0], .running)
+        try pool.advance()
+
+        #expect(try #require(pool.scene.state.machines[pool.ids[0]]?.migration?.target) != first)
+    }
+
+    @Test("a shutdown stops only the protected machine, which starts again unless an operator has stopped it", arguments: [true, false])
+    func stopsProtected(isStoppedByOperator: Bool) throws {
+        var pool = try Pool(memories: [1_000, 1_000])
+        var parts = pool.scene.state.parts
+        parts.machines[0].placement?.protection = .on
+        pool.scene.state = try PoolState(restoring: parts)
+
+        pool.report(.goingDown(mayMigrate: false))
+        try pool.advance()
+        if isStoppedByOperator { pool.scene.apply(.stopMachine(pool.ids[0], force: false, timeout: PoolLimits.restartTimeout)) }
+        pool.scene.observe(pool.ids[0], .stopped(.requested, cause: .empty))
+        try pool.advance()
+
+        #expect(pool.scene.state.machines[pool.ids[0]]?.waitsForStart == !isStoppedByOperator)
+        #expect(pool.scene.state.machines[pool.ids[1]]?.status == .running && pool.scene.state.maintenanceJobs.isEmpty)
+    }
+
+    @Test("an agent that comes back without a reboot has used up its order")
+    func rebootsOnce() throws {
+        var pool = try Pool(memories: [])
+        let task = try pool.orderReboot()
+
+        pool.scene.open(PoolScene.three)
+        #expect(pool.scene.state.servers[PoolScene.three]?.maintenance.isRebootOrdered == false)
+        try pool.advance()
+
+        #expect(pool.scene.state.tasks[task]?.cause.includes(.agentRestartedWithoutReboot) == true)
+    }
+
+    @Test("a rebooted server is not healthy before its shared storage is back")
+    func waitsForStorage() throws {
+        var pool = try Pool(memories: [])
+        _ = try pool.orderReboot()
+
+        pool.scene.open(PoolScene.three, boot: 2, facts: PoolScene.facts(root: false))
+        let early = pool.scene.state.nextAction(of: try pool.job)
+        pool.scene.open(PoolScene.three, boot: 2)
+
+        #expect(early == .wait(.missingAfterReboot(server: "gamma", names: ["/OVS"]), limit: .seconds(PoolReboot.standardTimeout)))
+        #expect(pool.scene.state.nextAction(of: try pool.job) == .endStage)
+        expectRefused(pool.scene.apply(.maintenance(server: PoolScene.three, isOn: false)), .maintenanceRefused)
+    }
+}

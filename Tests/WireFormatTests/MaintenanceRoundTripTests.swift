@@ -1,0 +1,55 @@
+import PoolModel
+import PoolStateMachine
+import RaftCore
+import Testing
+import WireFormat
+
+@Suite("Maintenance is the same after decoding")
+struct MaintenanceRoundTripTests {
+    private static let server = ServerID(1)
+    private static let machine = VirtualMachineID(1)
+
+    @Test("each command")
+    func roundTripsCommands() throws {
+        let (task, session) = (TaskID(9), SessionNumber(4))
+        let wish = PoolReboot(servers: [.numbered(Self.server)], isOnlyIfNeeded: true, mayShutDown: true, timeoutSeconds: 30)
+        let reports: [PowerReport] = [
+            .goingDown(mayMigrate: true), .goingDown(mayMigrate: false), .rebootFailed(cause: .foreign("No.")), .rebootReasons([]),
+            .rebootReasons(RebootReason.allCases),
+        ]
+        let commands: [MaintenanceCommand] = [
+            .evacuate(.numbered(Self.server)), .bringBack(.numbered(Self.server)), .rebootPool(wish), .advance(task, step: 0, next: nil),
+            .advance(task, step: 3, next: Self.server), .giveUp(task, step: 2, cause: .noOtherServer),
+        ]
+
+        for command in commands + reports.map({ .report(Self.server, session, $0) }) {
+            let content = PoolEntry(command: .maintain(command), principal: .master(Self.server), proposedAt: .zero)
+            let entry = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(content), size: 100)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(entry)) == entry)
+        }
+    }
+
+    @Test("each field of the state")
+    func roundTripsState() throws {
+        var job = MaintenanceJob(task: TaskID(9), kind: .rebootPool, atOnce: 2, stage: .rebooting, server: Self.server)
+        (job.step, job.moved, job.failure) = (5, 3, .noOtherServer)
+        (job.retried, job.failed, job.toStop) = ([VirtualMachineID(2)], [VirtualMachineID(3)], [VirtualMachineID(4)])
+        job.planned = [PlannedMove(machine: Self.machine), PlannedMove(machine: Self.machine, source: Self.server, target: ServerID(2))]
+        job.running = [MaintenanceJob.Part(machine: Self.machine, task: TaskID(10))]
+        var reboot = RollingReboot(remaining: [Self.server], mayShutDown: true, timeoutSeconds: 30)
+        (reboot.done, reboot.wasInMaintenance, reboot.formerBoot, reboot.formerFacts) = (
+            [ServerID(2)], true, WireSamples.uuid, WireSamples.facts
+        )
+        job.reboot = reboot
+        var maintenance = ServerMaintenance()
+        (maintenance.evacuated, maintenance.rebootReasons) = ([Self.machine], [.kernel])
+        (maintenance.isShuttingDown, maintenance.isRebootOrdered) = (true, true)
+        var parts = try WireRoundTripTests.busyState().parts
+        (parts.maintenanceJobs, parts.servers[0].maintenance) = ([job], maintenance)
+        parts.machines[0].placement?.order?.thenAwaited = AwaitedStart(sharedRoots: ["/OVS"])
+
+        let coding = WireStateSnapshotCoding()
+
+        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+    }
+}
