@@ -203,7 +203,7 @@ let services: [Target] = [
         "SimulationKit", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat",
-            "SimulatedHost",
+            "SimulatedHost", "Leases",
             "DequeModule",
         ],
         // Checks for overlapping access take 4 % of a simulation. This module changes no pool, and a debug build keeps the checks.
@@ -295,7 +295,7 @@ let testTargets: [Target] = [
     tests(of: "ServerDoctor", alsoImport: ["APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(
         of: "SimulationKit",
-        alsoImport: ["PoolModel", "PoolMessages", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile"],
+        alsoImport: ["PoolModel", "PoolMessages", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile", "Leases"],
         exclude: ["Scenarios"]),
     .testTarget(
         name: "EndToEndTests",

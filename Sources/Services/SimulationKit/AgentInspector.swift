@@ -73,7 +73,7 @@ struct AgentInspector {
             if let sentence { pool.violated(sentence) }
             if isNew {
                 pool.report.counts.committedEntries += 1
-                checkStorage(after: entry)
+                checkCommand(in: entry)
                 if pool.checks.isHandingOver(entry) { pool.report.counts.migrations += 1 }
                 checkDurability(entry, server.configuration)
             }
@@ -81,9 +81,10 @@ struct AgentInspector {
         server.checkedCommit = last
     }
 
-    private func checkStorage(after entry: RaftEntry) {
+    private func checkCommand(in entry: RaftEntry) {
         guard case .command(let command) = entry.content else { return }
         if let sentence = pool.checks.volumeBroken(by: command.command, pool.storage) { pool.violated(sentence) }
+        pool.leases.committed(command.command)
     }
 
     /// Checks that a committed entry is on the disks of a majority, in both halves of a joint configuration.

@@ -144,6 +144,7 @@ extension PoolSimulation {
     }
 
     func arrive(_ message: PeerMessage, from sender: ServerID, at receiver: ServerID, _ event: SimulationEvent) {
+        if leases.haltedAgentTakes(message, from: sender, at: receiver) { return }
         guard let server = servers[receiver], server.isRunning, !network.isCut(sender, receiver) else {
             if network.isCut(sender, receiver) { report.counts.lostMessages += 1 }
             tellUnreachable(receiver, to: sender)

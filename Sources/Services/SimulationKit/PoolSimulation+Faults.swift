@@ -6,6 +6,7 @@ extension PoolSimulation {
     func scheduleWork() {
         queue.add(.clientRequest, at: now)
         for kind in FaultKind.allCases { scheduleFault(kind) }
+        LeaseOutages(pool: self).begin()
     }
 
     private func scheduleFault(_ kind: FaultKind) {
@@ -69,6 +70,8 @@ extension PoolSimulation {
     /// Suspends the whole server for a while, like a suspended virtual machine or a host under a debugger.
     func suspend(_ server: SimulatedServer, nanoseconds: Int64) {
         report.counts.suspensions += 1
+        // A server whose watchdog stops with it is outside the promise of leases.
+        guard !settings.hasHolders else { return leases.stallDomainZero(of: server, nanoseconds: nanoseconds) }
         server.suspendedUntil = now + nanoseconds
         server.pausedUntil = max(server.pausedUntil, server.suspendedUntil)
         server.clock.stop(at: now, until: server.suspendedUntil)

@@ -111,6 +111,7 @@ extension PoolSimulation {
     /// Passes the events of the host model to the checks. These events are the truth about domains.
     private func observe(_ event: SimulatedHostEvent, on server: SimulatedServer) {
         share(event, of: server)
+        leases.observe(event, on: server)
         guard let domain = event.domain, let ownership = domain.ownership else { return }
         switch event.kind {
         case .booted, .savedStateWritten, .savedStateRemoved, .sent, .reset, .barred, .unbarred: break

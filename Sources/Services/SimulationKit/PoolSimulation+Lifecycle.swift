@@ -13,6 +13,7 @@ extension PoolSimulation {
         let founder = makeServer(ServerID(1), introduction(number: 1), storing: foundingLog(introduction(number: 1)))
         start(founder)
         for number in 2..<(settings.servers + 1) where report.violations.isEmpty { joinAtBeginning(ServerID(UInt64(number))) }
+        LeaseOutages(pool: self).prepare()
         plantedBug = settings.plantedBug
         for server in serversInOrder { plantBug(in: server) }
     }
@@ -90,7 +91,7 @@ extension PoolSimulation {
         let identity = AgentIdentity(
             pool: pool, server: server.id, storage: server.introduction.storage,
             // The agent knows its hardware even if the server joined without it.
-            hardware: Self.hardware(server.introduction.storage.high), boot: server.host.boot, run: random.identifier(),
+            hardware: Self.hardware(server.introduction.storage.high), boot: leases.bootShown(by: server), run: random.identifier(),
             version: "simulated")
         do {
             server.coder.decodesWrongly = plantedBug == .appliesDifferently && server.id == ServerID(2)
@@ -117,6 +118,7 @@ extension PoolSimulation {
             violated("Server \(server.id) cannot read its own snapshot: \(error.message)")
         }
         replayStarts(server)
+        leases.agentStarted(on: server)
     }
 
     private var agentSettings: AgentSettings {
@@ -164,6 +166,7 @@ extension PoolSimulation {
     /// Cuts the server's power. The agent, the domains and some of the pending disk writes are lost.
     func cutPower(_ server: SimulatedServer) {
         report.counts.powerCuts += 1
+        leases.powerFails(on: server)
         checks.lostPower(server.id, running: server.runningDomains)
         end(server, isOrderly: false, isSilent: true)
         cutPowerOfHost(of: server)

@@ -15,8 +15,9 @@ extension PoolSimulation {
     func recover() {
         isHealing = true
         network.healAll()
+        leases.paths.heal(nil)
         for server in serversInOrder {
-            server.pausedUntil = min(server.pausedUntil, max(now, server.suspendedUntil))
+            if !settings.hasHolders { server.pausedUntil = min(server.pausedUntil, max(now, server.suspendedUntil)) }
             if !server.isRunning { restart(server.id) }
             healHost(of: server)
         }
@@ -71,7 +72,7 @@ extension PoolSimulation {
             if !server.isReachable { return "Server \(server.id) is marked as unreachable." }
             if server.run != agent.identity.run || !server.isSessionOpen { return "The session of server \(server.id) is not open." }
         }
-        return unsettledMachine ?? checks.unsettledStorage(storage)
+        return leases.unsettled ?? unsettledMachine ?? checks.unsettledStorage(storage)
     }
 
     /// Whether a removed server must remain a voter. This is so if a lost server cannot be removed, because it has the memory of suspended

@@ -33,10 +33,11 @@ package final class PoolSimulation {
     var storage = SimulatedStorage()
     let coding = WireStateSnapshotCoding()
     let pool: PoolID
+    package private(set) lazy var leases = SimulatedLeases(self)
 
     package init(_ settings: SimulationSettings) {
         precondition((1...7).contains(settings.servers), "a simulation has 1 to 7 servers at the beginning")
-        self.settings = settings
+        self.settings = settings.adapted
         random = SplitMix64(seed: settings.seed)
         report = SimulationReport(seed: settings.seed)
         pool = random.identifier()
@@ -111,6 +112,7 @@ package final class PoolSimulation {
         case .clientRequest: clientRequest()
         case .fault(let kind): fault(kind)
         case .healed(let cut): heal(cut)
+        case .action(let action): action()
         }
     }
 

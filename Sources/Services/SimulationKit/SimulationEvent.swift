@@ -36,6 +36,8 @@ indirect enum SimulationEvent {
     case clientRequest
     case fault(FaultKind)
     case healed(Int)
+    /// A step of `SimulatedLeases`.
+    case action(() -> Void)
 }
 
 /// The kinds of faults. Each has its own mean time between faults.

@@ -88,6 +88,17 @@ package struct SimulationCounts: Hashable, Sendable {
     package internal(set) var restores = 0
     /// State digests that agents compared with those of other servers.
     package internal(set) var comparedDigests = 0
+    /// Servers whose holder froze the machines.
+    package internal(set) var freezes = 0
+    /// Committed entries FENCED.
+    package internal(set) var fences = 0
+    /// Servers that their watchdog or their holder reset.
+    package internal(set) var resets = 0
+    package internal(set) var killedHolders = 0
+    /// Agents that closed their log, and only asked for their lease.
+    package internal(set) var haltedAgents = 0
+    /// Stalls of a holder or an agent between two steps.
+    package internal(set) var leaseStalls = 0
 
     init() {}
 }

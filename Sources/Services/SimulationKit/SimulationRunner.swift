@@ -59,7 +59,7 @@ package enum SimulationRunner {
             \(counts.lostServers) lost servers, \(counts.declarations) declared dead, \
             \(counts.blackouts) blackouts, \(counts.foreignDomains) foreign domains, \
             \(counts.membershipChanges) membership changes, \(counts.stateSnapshots) snapshots, \
-            \(counts.restores) restores
+            \(counts.restores) restores, \(counts.freezes) freezes, \(counts.fences) fenced, \(counts.resets) resets
             """
     }
 }

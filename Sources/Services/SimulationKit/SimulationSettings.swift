@@ -1,4 +1,5 @@
 import AgentCore
+import PoolModel
 
 /// The settings of a simulated pool: its size, its faults and its workload.
 package struct SimulationSettings: Hashable, Sendable {
@@ -11,6 +12,10 @@ package struct SimulationSettings: Hashable, Sendable {
     package var workload = SimulationWorkload()
     /// A bug that is injected on purpose to test the checks.
     package var plantedBug: PlantedBug?
+    package var protection = SimulatedProtection.off
+    /// The length of a lease in a pool with holders. It is short, so that servers are fenced during a run.
+    package var leaseMilliseconds = LeaseProfile.fast.milliseconds
+    package var leaseMutation: LeaseMutation?
     /// The number of events between two full checks.
     package var fullCheckInterval = 1_000
     /// The times of automatic starts. They are short, so that they pass during a run.
@@ -96,6 +101,7 @@ package struct SimulationFaults: Hashable, Sendable {
     package var blackoutMilliseconds = 15_000
     /// A copy of a virtual machine's domain is started without the pool.
     package var foreignDomainMilliseconds = 5_000
+    package var leases = LeaseFaults()
 
     package init() {}
 
@@ -131,6 +137,7 @@ package struct SimulationFaults: Hashable, Sendable {
         faults.storageFailureMillionths = 0
         faults.crashDuringStorageMillionths = 0
         faults.foreignFileMillionths = 0
+        faults.leases = .none
         return faults
     }
 }

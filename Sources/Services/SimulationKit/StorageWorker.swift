@@ -8,7 +8,7 @@ extension PoolSimulation {
 
     /// The facts of a server, with the repositories that it sees.
     func facts(of server: SimulatedServer, seeing places: [RepositoryPlace]) -> ServerFacts {
-        let seen = places.filter { $0.identity == storage.identity }
+        let seen = leases.findsRepositories(on: server) ? places.filter { $0.identity == storage.identity } : []
         return server.host.facts.seeing(
             seen.map { RepositorySighting(identity: $0.identity, capacity: Mebibytes(1 << 20), free: Mebibytes(1 << 19), canClone: true) })
     }
@@ -49,6 +49,7 @@ struct StorageWorker {
         guard let server = pool.servers[id], server.run == run, server.isRunning, let work = server.storageWork[attempt],
             !pool.isPaused(server, event)
         else { return }
+        guard pool.leases.paths.reaches(server) else { return pool.queue.add(event, at: pool.now + 200_000_000) }
         server.storageWork[attempt]?.steps += 1
         guard let result = advance(work, attempt) else {
             queueStep(of: attempt, on: server)

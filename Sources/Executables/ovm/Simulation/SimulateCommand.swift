@@ -15,6 +15,9 @@ struct SimulateCommand: AsyncParsableCommand {
             clocks and disk failures. Some simulated guests are also started without the pool's knowledge, as with `xl create`. Simulated \
             clients create, clone, resize and delete disks on shared storage.
 
+            In pools with protection, each server also runs the real lease holder. Servers then lose their storage and their networks, \
+            stall between any two steps, and are reset by their watchdog.
+
             Each seed gives one reproducible run. If a guarantee is broken, the command stops with exit status 1, and prints the command \
             that repeats the run.
 
@@ -33,6 +36,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: "How long to apply load and faults, in simulated seconds (1 to 3600).")
     var seconds = 20
 
+    @Option(help: "Whether the pools protect their virtual machines. With `mixed`, those of the even seeds do.")
+    var protection = SimulatedProtection.mixed
+
     @Flag(help: "Print one line per seed.")
     var verbose = false
 
@@ -44,7 +50,8 @@ struct SimulateCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let settings = SimulationSettings(seed: 1, servers: servers, seconds: seconds)
+        var settings = SimulationSettings(seed: 1, servers: servers, seconds: seconds)
+        settings.protection = protection
         let start = clock()
         let totals = SimulationRunner.run(seeds: try range(), settings: settings, isVerbose: verbose || seed != nil) { line in
             print(line)
@@ -59,7 +66,7 @@ struct SimulateCommand: AsyncParsableCommand {
             print(
                 """
                 Seed \(seed) broke a guarantee of the pool. Repeat this run: ovm simulate --seed \(seed) --servers \(servers) --seconds \
-                \(seconds)
+                \(seconds) --protection \(protection.rawValue)
                 """
             )
         }
@@ -75,3 +82,5 @@ struct SimulateCommand: AsyncParsableCommand {
         return parts[0]...parts[1]
     }
 }
+
+extension SimulatedProtection: ExpressibleByArgument {}

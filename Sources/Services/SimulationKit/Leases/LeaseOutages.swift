@@ -1,0 +1,124 @@
+import AgentCore
+import Leases
+import PoolModel
+import PoolStateMachine
+
+/// Prepares a pool for protection, and injects the random faults that leases are made for.
+struct LeaseOutages {
+    let pool: PoolSimulation
+
+    private var leases: SimulatedLeases { pool.leases }
+    private var state: PoolState { pool.checks.reference }
+
+    /// Does what an administrator does for protection: adds the shared repository, and sets the length of the lease.
+    func prepare() {
+        guard pool.settings.hasHolders, let master = pool.master, let name = RepositoryName("main") else { return }
+        let place = RepositoryPlace(kind: .folder, location: PoolSimulation.repositoryLocation, identity: pool.random.identifier())
+        pool.submit(.addRepository(RepositoryDefinition(name: name, place: place, server: nil)), to: master)
+        pool.submit(change(AvailabilityChange(leaseMilliseconds: pool.settings.leaseMilliseconds)), to: master)
+        // A pool of fewer servers never meets the conditions, but others may join it.
+        let isReady = pool.advance(
+            until: { _ in state.protection.isAvailable && state.activeServers.allSatisfy { state.protection.obstacle(on: $0) == nil } },
+            milliseconds: pool.settings.servers < 3 ? 1_000 : 30_000)
+        if !isReady, pool.settings.servers >= 3, pool.report.violations.isEmpty { pool.violated("The pool does not offer protection.") }
+        leases.mutation = pool.settings.leaseMutation
+    }
+
+    private func change(_ availability: AvailabilityChange) -> PoolCommand {
+        .changeSettings(PoolSettingsChange(availability: availability))
+    }
+
+    /// Chooses the kind of storage, and begins the outages.
+    func begin() {
+        guard pool.settings.hasHolders, pool.settings.faults.leases.outageMilliseconds > 0 else { return }
+        leases.paths.canBar = pool.random.happens(850_000)
+        leases.paths.failsAtOnce = pool.random.happens(300_000)
+        scheduleNext()
+    }
+
+    private func scheduleNext() {
+        let mean = Int64(pool.settings.faults.leases.outageMilliseconds) * 1_000_000
+        // The queue belongs to the simulation, so its events must not keep the simulation alive.
+        leases.later(after: pool.random.nanoseconds(mean / 10...mean * 19 / 10)) { [unowned pool] in
+            guard !pool.isHealing else { return }
+            LeaseOutages(pool: pool).scheduleNext()
+            LeaseOutages(pool: pool).strike()
+        }
+    }
+
+    /// Most outages are about as long as a lease, or as the wait before FENCED. Mistakes show at these two instants.
+    private func drawLength() -> Int64 {
+        let timing = LeaseTiming(leaseMilliseconds: state.settings.availability.leaseMilliseconds)
+        let (lease, wait, second) = (timing.lease.wholeNanoseconds, timing.wait.wholeNanoseconds, Int64(1_000_000_000))
+        let ranges = [second / 10...lease, lease - second...lease + 2 * second, wait - second...wait + second, wait...2 * wait]
+        return pool.random.nanoseconds(ranges[pool.random.below(ranges.count)])
+    }
+
+    private func strike() {
+        let running = pool.serversInOrder.filter(\.isRunning)
+        let busy = running.filter { !state.protectedMachines(on: $0.id).isEmpty }
+        guard let victim = pool.random.choice(busy.isEmpty || pool.random.happens(200_000) ? running : busy) else { return }
+        let length = drawLength()
+        switch pool.random.below(16) {
+        case 0..<7: cutNetworks(around: victim, milliseconds: Int(length / 1_000_000))
+        case 7:
+            leases.powerOff(victim.id)
+            pool.queue.add(.restart(victim.id), at: pool.now + length)
+        case 8: leases.stallDomainZero(of: victim, nanoseconds: length)
+        case 9 where pool.random.happens(300_000): leases.holder(of: victim.id)?.give(.stop)
+        case 9: leases.holder(of: victim.id)?.kill(for: pool.random.happens(700_000) ? 100_000_000 : length)
+        case 10:
+            if pool.random.happens(500_000) { leases.haltAgent(of: victim) } else { pool.crash(victim) }
+            pool.queue.add(.restart(victim.id), at: pool.now + length)
+        case 11: for server in pool.random.happens(500_000) ? [victim] : running { leases.paths.slowUntil[server.id] = pool.now + length }
+        case 12: leases.holder(of: victim.id)?.stall(until: pool.now + length)
+        default:
+            guard let member = pool.random.choice(running.filter { $0.pausedUntil <= pool.now }), let command = command(about: victim.id)
+            else { return }
+            pool.submit(command, to: member)
+        }
+    }
+
+    private func cutNetworks(around victim: SimulatedServer, milliseconds: Int) {
+        let choices: [SimulatedNetworks] = [.all, .all, .all, .management, .management, .storage, [.management, .guests], .slotReads]
+        let everybody = pool.serversInOrder.map(\.id)
+        let half = everybody.filter { $0 == victim.id || pool.random.happens(400_000) }
+        let groups = [[victim.id], [victim.id], [victim.id], [victim.id], half, everybody]
+        pool.report.counts.partitions += 1
+        leases.cut(choices[pool.random.below(choices.count)], of: groups[pool.random.below(groups.count)], milliseconds: milliseconds)
+    }
+
+    /// An operator fences a server, or changes the protection of a machine or of the pool.
+    private func command(about server: ServerID) -> PoolCommand? {
+        switch pool.random.below(8) {
+        case 0..<3: return state.servers[server].map { .server(.numbered(server), .fence($0.session)) }
+        case 3, 4:
+            let wish = pool.random.choice(ProtectionWish.allCases)
+            return pool.random.choice(state.machinesInOrder).map { .changeMachine($0.id, MachineChange(protection: wish)) }
+        case 5: return change(AvailabilityChange(leaseMilliseconds: pool.random.choice([3_000, 4_000, 10_000])))
+        case 6: return change(AvailabilityChange(slots: state.settings.availability.slots == nil ? .automatic : .withoutSlots))
+        default: return change(AvailabilityChange(isOn: !state.settings.availability.isOn || pool.random.happens(500_000)))
+        }
+    }
+}
+
+extension SimulationSettings {
+    /// The settings for one run. A run with holders has the greatest drift that leases allow.
+    ///
+    /// Two of three such runs have the other faults less often. A pool that loses its master every few seconds never fences a server.
+    var adapted: SimulationSettings {
+        guard hasHolders, faults.leases.outageMilliseconds > 0 else { return self }
+        var own = self
+        own.faults.clockDriftMillionths = LeaseTiming.driftMillionths
+        let factor = [1, 4, 12][Int(seed / 2 % 3)]
+        let times: [WritableKeyPath<SimulationFaults, Int>] = [
+            \.crashMilliseconds, \.powerCutMilliseconds, \.pauseMilliseconds, \.suspensionMilliseconds, \.partitionMilliseconds,
+            \.stopMilliseconds, \.transferMilliseconds, \.membershipMilliseconds, \.stalledDiskMilliseconds, \.restoredDiskMilliseconds,
+            \.serverLossMilliseconds, \.blackoutMilliseconds,
+        ]
+        for time in times { own.faults[keyPath: time] *= factor }
+        own.faults.crashDuringStorageMillionths /= factor
+        own.workload.requestMilliseconds *= factor == 1 ? 1 : 3
+        return own
+    }
+}
