@@ -1,0 +1,145 @@
+import Foundation
+import Leases
+import PoolModel
+import Testing
+
+@testable import SimulationKit
+
+private enum Repository {
+    static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+
+    static func text(_ path: String) throws -> String { try String(contentsOf: root.appending(path: path), encoding: .utf8) }
+
+    /// The cells of the lines with this number of cells, without backquotes.
+    static func rows(_ path: String, cells: Int) throws -> [[String]] {
+        try text(path).split(separator: "\n").filter { !$0.hasPrefix("#") && $0.contains("|") }.map { line in
+            line.trimmingCharacters(in: ["|"]).components(separatedBy: "|").map { $0.trimmingCharacters(in: [" ", "`"]) }
+        }.filter { $0.count == cells }
+    }
+
+    static let page = "docs/explanation/fencing-tests.md"
+}
+
+@Suite("Simulated pools with protection") struct ProtectedSimulationTests {
+    @Test("random faults violate no invariant, and each kind of outage happens", arguments: [3, 5])
+    func faults(servers: Int) {
+        var settings = SimulationSettings(seed: 1, servers: servers, seconds: 30)
+        settings.protection = .on
+
+        let reports = (1...12).map { number in
+            settings.seed = UInt64(100 * servers + number)
+            return PoolSimulation(settings).run()
+        }
+
+        for report in reports { #expect(report.violations == [], "seed \(report.seed) with \(servers) servers") }
+        for event in [\SimulationCounts.freezes, \.fences, \.resets, \.killedHolders, \.haltedAgents, \.leaseStalls] {
+            #expect(reports.contains { $0.counts[keyPath: event] > 0 }, "\(event)")
+        }
+    }
+
+    @Test("the same seed gives the same run")
+    func sameSeedSameRun() {
+        var settings = SimulationSettings(seed: 4, servers: 3, seconds: 15)
+        settings.protection = .mixed
+        let (first, second) = (PoolSimulation(settings), PoolSimulation(settings))
+
+        #expect(first.run() == second.run())
+        #expect(first.leases.timeline == second.leases.timeline && !first.leases.timeline.isEmpty)
+    }
+}
+
+@Suite("Mutations of fencing") struct MutationTests {
+    /// The name of each mutation, and its run without the seed.
+    static let mutations: [(name: String, settings: SimulationSettings)] = {
+        var base = SimulationSettings(seed: 1, servers: 3, seconds: 40)
+        base.protection = .on
+        let ofLeases = LeaseMutation.allCases.map { mutation in
+            var settings = base
+            settings.leaseMutation = mutation
+            return (mutation.rawValue, settings)
+        }
+        let planted = [PlantedBug.replaysStarts, .resumesBySelf].map { bug in
+            var settings = base
+            settings.plantedBug = bug
+            return (bug.rawValue, settings)
+        }
+        return ofLeases + planted
+    }()
+
+    /// Whether the run ends in the fault that the page names.
+    static func shows(_ words: String, _ settings: SimulationSettings, seed: UInt64) -> Bool {
+        var own = settings
+        own.seed = seed
+        return PoolSimulation(own).run().violations.first?.sentence.contains(words) ?? false
+    }
+
+    @Test("the simulator finds each mutation with the seed that the documents name", arguments: mutations.map(\.name))
+    func findsMutation(name: String) throws {
+        let settings = try #require(Self.mutations.first { $0.name == name }).settings
+        let row = try #require(try Repository.rows(Repository.page, cells: 4).first { $0[0] == name })
+        let seed = try #require(UInt64(row[2]))
+
+        guard !Self.shows(row[3], settings, seed: seed) else { return }
+
+        // Each change of the agent's behaviour changes all runs.
+        let other = (UInt64(1)...200).first { Self.shows(row[3], settings, seed: $0) }
+        let found = try #require(other, "no seed up to 200 finds \(name)")
+        guard ProcessInfo.processInfo.environment["OVM_WRITE_GOLDEN"] != nil else {
+            Issue.record("Seed \(found) finds \(name), and seed \(seed) does not. OVM_WRITE_GOLDEN=1 writes that into \(Repository.page).")
+            return
+        }
+        try Self.lock.withLock {
+            let page = try Repository.text(Repository.page).replacing("\(row[1]) | \(seed) |", with: "\(row[1]) | \(found) |")
+            try page.write(to: Repository.root.appending(path: Repository.page), atomically: true, encoding: .utf8)
+        }
+    }
+
+    private static let lock = NSLock()
+}
+
+/// `make test-model` checks the model itself, which takes minutes.
+@Suite("The model of fencing is in step with the code") struct FencingModelTests {
+    private let model: String
+    private let verdicts: [[String]]
+
+    init() throws {
+        model = try Repository.text("Tests/FencingModel/fencing.pml")
+        verdicts = try Repository.rows("Tests/FencingModel/verdicts.txt", cells: 3)
+    }
+
+    @Test("the model names the constants of the code")
+    func constants() {
+        let times = [
+            ("interval", LeaseTiming.interval), ("slowestTimerCall", LeaseTiming.slowestTimerCall),
+            ("latestReset", LeaseTiming.latestReset), ("settling", LeaseTiming.settling),
+        ].map { "\($0) \($1.wholeNanoseconds / 1_000_000) ms" }
+
+        #expect(model.contains(times.joined(separator: ", ") + ", drift \(LeaseTiming.driftMillionths) millionths"))
+    }
+
+    @Test("the code waits as the model does: for the lease, the latest reset and one more tick", arguments: [3_000, 10_000, 45_000, 60_000])
+    func wait(milliseconds: Int) {
+        let timing = LeaseTiming(leaseMilliseconds: milliseconds)
+        let drift = timing.wait * (2 * LeaseTiming.driftMillionths) / 1_000_000
+
+        #expect(model.contains("#define T (D + R + 1 - (BREAK == 1))"))
+        #expect(LeaseTiming.latestReset >= .seconds(2) + LeaseTiming.slowestTimerCall)
+        #expect(timing.wait >= timing.lease + LeaseTiming.latestReset + .seconds(1) + drift)
+    }
+
+    @Test("each broken rule of the model has a verdict, and the documents name the code that keeps the rule")
+    func brokenRules() throws {
+        let inModel = Set(model.matches(of: #/BREAK [!=]= (\d+)/#).map { String($0.output.1) })
+        let failing = verdicts.filter { $0[0] == "fails" }
+        let rows = try Repository.rows(Repository.page, cells: 3).filter { $0[0].hasPrefix("-D") }
+
+        #expect(Set(failing.compactMap { $0[1].components(separatedBy: "BREAK=").last }) == inModel)
+        #expect(rows.map { [$0[0], $0[1]] } == failing.map { [$0[1], $0[2]] })
+        for row in rows {
+            let place = row[2].split(separator: ".").map(String.init)
+            let folder = ["LeaseHolder", "HostKeeper", "LeaseTiming"].contains(place[0]) ? "Leases" : "AgentCore/Leasing"
+            let code = try Repository.text("Sources/Core/\(folder)/\(place[0]).swift")
+            #expect(code.contains("func \(place[1])(") || code.contains("var \(place[1]):"), "\(row[2])")
+        }
+    }
+}
