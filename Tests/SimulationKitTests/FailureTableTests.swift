@@ -40,7 +40,9 @@ import Testing
         #expect(scene.events == [])
     }
 
-    @Test("if all networks fail for everybody, the machines are frozen and go on afterwards", arguments: [1, 10], [LeaseProfile.normal, .fast])
+    @Test(
+        "if all networks fail for everybody, the machines are frozen and go on afterwards", arguments: [1, 10],
+        [LeaseProfile.normal, .fast])
     func everythingFailsForEverybody(minutes: Int, profile: LeaseProfile) throws {
         let scene = try ProtectedScene(profile)
 
@@ -61,7 +63,9 @@ import Testing
     func portsReturnOneByOne() throws {
         let scene = try ProtectedScene(servers: 5)
 
-        for (position, server) in scene.everybody.enumerated() { scene.leases.cut(.all, of: [server], milliseconds: 60_000 + position * 3_000) }
+        for (position, server) in scene.everybody.enumerated() {
+            scene.leases.cut(.all, of: [server], milliseconds: 60_000 + position * 3_000)
+        }
         scene.pool.advance(milliseconds: 90_000)
 
         scene.expectAllRunning()
@@ -185,7 +189,8 @@ import Testing
         let scene = try ProtectedScene()
         let machines = Array(scene.pool.state.machinesInOrder.map(\.id).reversed())
         for (order, machine) in machines.enumerated() {
-            scene.pool.submit(.changeMachine(machine, MachineChange(autostart: AutostartChange(order: order))), to: try scene.pool.theMaster())
+            scene.pool.submit(
+                .changeMachine(machine, MachineChange(autostart: AutostartChange(order: order))), to: try scene.pool.theMaster())
         }
         scene.pool.advance(milliseconds: 500)
 
@@ -201,7 +206,8 @@ import Testing
 
     // MARK: Further rules
 
-    @Test("a master that cannot read the slots fences through another server, and nobody fences if no server can", arguments: [false, true])
+    @Test(
+        "a master that cannot read the slots fences through another server, and nobody fences if no server can", arguments: [false, true])
     func unreadableSlots(forEverybody: Bool) throws {
         let scene = try ProtectedScene()
         let server = try scene.server(isMaster: false)

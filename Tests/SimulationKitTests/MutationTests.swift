@@ -117,7 +117,8 @@ private enum Repository {
         #expect(model.contains(times.joined(separator: ", ") + ", drift \(LeaseTiming.driftMillionths) millionths"))
     }
 
-    @Test("the code waits as the model does: for the lease, the latest reset and one more tick", arguments: [3_000, 10_000, 45_000, 60_000])
+    @Test(
+        "the code waits as the model does: for the lease, the latest reset and one more tick", arguments: [3_000, 10_000, 45_000, 60_000])
     func wait(milliseconds: Int) {
         let timing = LeaseTiming(leaseMilliseconds: milliseconds)
         let drift = timing.wait * (2 * LeaseTiming.driftMillionths) / 1_000_000

@@ -41,7 +41,8 @@ extension PoolSimulation {
             case .stopped:
                 end(server, isOrderly: true)
                 if server.isGoingDown { cutPower(server) }
-            case .tellHolder, .readSlots: break
+            case .tellHolder(let command): leases.tellHolder(command, on: server)
+            case .readSlots(let read): leases.slots.visit(read, from: server)
             }
         }
     }
