@@ -203,7 +203,7 @@ let services: [Target] = [
         "SimulationKit", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat",
-            "SimulatedHost", "Leases",
+            "SimulatedHost", "Leases", "APIDocuments",
             "DequeModule",
         ],
         // Checks for overlapping access take 4 % of a simulation. This module changes no pool, and a debug build keeps the checks.

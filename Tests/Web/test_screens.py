@@ -5,7 +5,7 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
-SCREENS = ["", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "vms/new", "vms/new?from=config",
+SCREENS = ["", "rehearsal", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "vms/new", "vms/new?from=config",
            "servers", "servers?tab=rules", "servers/bravo", "servers/bravo?tab=hardware", "tasks", "history", "history?tab=compare", "people",
            "people?tab=groups", "people?tab=you", "settings", "storage", "licences", "vms?at=21", "nothing/here"]
 LOOKS = {

@@ -31,6 +31,17 @@ package enum ProcessSettings {
         setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, -10)
     }
 
+    /// Lets all other processes go first, limits the memory of this one, and offers it to the kernel when memory runs out.
+    package static func giveWay(memoryBytes: UInt) {
+        setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
+        var limit = rlimit(rlim_cur: memoryBytes, rlim_max: memoryBytes)
+        setrlimit(__rlimit_resource_t(RLIMIT_DATA.rawValue), &limit)
+        let score = open("/proc/self/oom_score_adj", O_WRONLY)
+        guard score >= 0 else { return }
+        _ = write(score, "1000", 4)
+        close(score)
+    }
+
     /// The name of this server, up to the first dot.
     package static var hostName: String {
         var buffer = [CChar](repeating: 0, count: 256)

@@ -9,7 +9,7 @@ package struct SimulatedHostModel: Sendable {
     package let capacity: SimulatedCapacity
     /// The identifier of this boot.
     package private(set) var boot: UniqueIdentifier
-    package internal(set) var durations: SimulatedDurations
+    package var durations: SimulatedDurations
     /// The folder for memory dumps.
     let dumpFolder: String
     /// The folder for saved states that are not on shared storage.

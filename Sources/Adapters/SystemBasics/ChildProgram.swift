@@ -15,7 +15,7 @@ package struct ChildProgram {
     private static let errorLimit = 4_096
     /// LVM would write a warning for each open file of the agent.
     private static let environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1"]
-    /// A pipe takes so many bytes before somebody reads them.
+    /// The limit for an input that comes from outside, in bytes.
     package static let inputLimit = 32 * 1_024
 
     package let path: String
@@ -31,17 +31,15 @@ package struct ChildProgram {
     ///   - check: called about ten times a second. If it throws, the program is killed.
     ///   - onOutput: receives the standard output in parts.
     /// - Returns: the end of the program, or the value of `errno` if it was not started.
-    /// - Precondition: `input` has at most `inputLimit` bytes.
     package func run<Stop: Error>(
         input: [UInt8] = [], check: () throws(Stop) -> Void, onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
     ) throws(Stop) -> Result<End, SystemFailure> {
-        precondition(input.count <= Self.inputLimit, "the input of \(path) had \(input.count) bytes")
         var source: [Int32] = [-1, -1]
         var output: [Int32] = [-1, -1]
         var errors: [Int32] = [-1, -1]
         defer { for descriptor in source + output + errors where descriptor >= 0 { close(descriptor) } }
-        // Both ends of the first pipe are open here, so writing neither blocks nor causes a signal.
-        guard ovm_pipe(&source) == 0, ovm_pipe(&output) == 0, ovm_pipe(&errors) == 0, write(source[1], input, input.count) == input.count
+        // Both ends of the first pipe stay open here, so writing causes no signal.
+        guard ovm_pipe(&source) == 0, ovm_pipe(&output) == 0, ovm_pipe(&errors) == 0, fcntl(source[1], F_SETFL, O_NONBLOCK) == 0
         else { return .failure(SystemFailure(code: errno)) }
         let streams = ProgramStart.Streams.descriptors(input: source[0], output: output[1], errors: errors[1])
         let process: pid_t
@@ -49,10 +47,10 @@ package struct ChildProgram {
         case .success(let started): process = started
         case .failure(let failure): return .failure(failure)
         }
-        for descriptor in source + [output[1], errors[1]] { close(descriptor) }
-        (source, output[1], errors[1]) = ([-1, -1], -1, -1)
+        for descriptor in [output[1], errors[1]] { close(descriptor) }
+        (output[1], errors[1]) = (-1, -1)
         do throws(Stop) {
-            let text = try read(output[0], errors[0], check, onOutput)
+            let text = try exchange(input[...], &source[1], output[0], errors[0], check, onOutput)
             // A hostile program may go on without its outputs.
             while true {
                 if let status = ProgramStart.status(of: process, WNOHANG) {
@@ -68,18 +66,27 @@ package struct ChildProgram {
         }
     }
 
-    /// Reads until the program has closed its outputs. Returns the last part of the error output.
-    private func read<Stop: Error>(
-        _ output: Int32, _ errorOutput: Int32, _ check: () throws(Stop) -> Void, _ onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
+    /// Writes the input, and reads until the program has closed its outputs. Returns the last part of the error output.
+    ///
+    /// - Parameter source: takes the input. It is -1 after it was closed.
+    private func exchange<Stop: Error>(
+        _ input: ArraySlice<UInt8>, _ source: inout Int32, _ output: Int32, _ errorOutput: Int32, _ check: () throws(Stop) -> Void,
+        _ onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
     ) throws(Stop) -> [UInt8] {
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 16 * 1_024, alignment: 16)
         defer { buffer.deallocate() }
         var errors: [UInt8] = []
         var open = [pollfd(fd: output, events: Int16(POLLIN), revents: 0), pollfd(fd: errorOutput, events: Int16(POLLIN), revents: 0)]
-        while open.contains(where: { $0.fd >= 0 }) {
+        open.append(pollfd(fd: source, events: Int16(POLLOUT), revents: 0))
+        var input = input
+        while open[0].fd >= 0 || open[1].fd >= 0 {
             try check()
             guard poll(&open, nfds_t(open.count), Self.pause) > 0 else { continue }
-            for index in open.indices where open[index].revents != 0 {
+            if open[2].revents != 0 {
+                input = input.dropFirst(max(0, input.withUnsafeBytes { write(source, $0.baseAddress, $0.count) }))
+                if input.isEmpty { (_, source, open[2].fd) = (close(source), -1, -1) }
+            }
+            for index in 0..<2 where open[index].revents != 0 {
                 let count = Glibc.read(open[index].fd, buffer.baseAddress, buffer.count)
                 if count < 0, errno == EINTR { continue }
                 guard count > 0 else {

@@ -18,6 +18,7 @@ struct OVM: AsyncParsableCommand {
             TemplateCommand.self, RuleCommand.self, AccountCommand.self,
             GroupCommand.self, LoginCommand.self, LogoutCommand.self, TaskCommand.self, EventCommand.self, AgentCommand.self,
             LeaseHolderCommand.self, DoctorCommand.self, SimulateCommand.self, SimulatedHostCommand.self, ManualCommand.self,
+            RehearsalPlayCommand.self,
         ])
 
     /// Runs the program. Wrong usage ends with status 2, as in shells.
@@ -42,7 +43,7 @@ struct PoolCommand: AsyncParsableCommand {
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolTokenCommand.self,
             PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
             PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
-            PoolRoomCommand.self, PoolBalanceCommand.self,
+            PoolRoomCommand.self, PoolBalanceCommand.self, PoolRehearseCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])
 }

@@ -24,6 +24,7 @@ package final class PoolAPI: Sendable {
     let signOn: any SignOnPort
     let volumes: any VolumePort
     let pages: (any PageSource)?
+    let rehearsals: (any RehearsalPlayer)?
     /// For the web UI. One mirror serves many of these streams, so they cost less than event streams.
     let watchLimit = ConcurrencyLimit(most: APILimits.watches, mostOfPrincipal: APILimits.watchesOfPrincipal)
     let usageLimit = ConcurrencyLimit(most: APILimits.usageRequests, mostOfPrincipal: APILimits.usageRequestsOfPrincipal)
@@ -64,6 +65,7 @@ package final class PoolAPI: Sendable {
         MetricsHandlers.routes,
         MigrationHandlers.routes,
         PoolHandlers.routes,
+        RehearsalHandlers.routes,
         RepositoryFileHandlers.routes,
         RepositoryHandlers.routes,
         RuleHandlers.routes,
@@ -98,12 +100,14 @@ package final class PoolAPI: Sendable {
     ///   - volumes: the storage of this server, which receives uploads; nil if this agent manages none.
     ///   - signOn: logs people in at the identity provider of their organisation.
     ///   - pages: the files of the web UI; nil if the program was built without them.
+    ///   - rehearsals: plays faults on a copy of the pool; nil if this agent has no simulator.
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
-        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil
+        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
+        rehearsals: (any RehearsalPlayer)? = nil
     ) {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
@@ -118,6 +122,7 @@ package final class PoolAPI: Sendable {
         self.audit = AuditLog(audit)
         self.signOn = signOn
         self.pages = pages
+        self.rehearsals = rehearsals
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)

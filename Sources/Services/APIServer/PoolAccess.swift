@@ -129,6 +129,14 @@ struct PoolAccess: Sendable {
 
     func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?> { await gateway.rehearse(entry) }
 
+    /// Gives the whole state to the simulator. The result has the names of all machines, so the caller must see the whole pool.
+    func play(_ request: RehearsalRequest, with player: any RehearsalPlayer) async throws(RehearsalFailure) -> RehearsalDocument {
+        guard case .value(let state, let context) = await gateway.read(.stale, { state, _ in state }) else {
+            throw .failed("The agent has stopped.")
+        }
+        return try await player.play(request, on: state, context)
+    }
+
     /// The progress of tasks, by number. It names no objects.
     func taskProgress() async -> [TaskProgress] { await gateway.taskProgress() }
 

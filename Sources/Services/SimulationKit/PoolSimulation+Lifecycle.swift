@@ -123,6 +123,7 @@ extension PoolSimulation {
 
     private var agentSettings: AgentSettings {
         var agent = AgentSettings()
+        guard original == nil else { return agent }
         agent.raft.trailingEntries = 40
         // With so few entries in memory, slow followers and restarts need the disk.
         agent.raft.entriesInMemory = 8

@@ -1,6 +1,6 @@
 import AgentCore
 import PoolModel
-import PoolStateMachine
+package import PoolStateMachine
 import RaftCore
 import SimulatedHost
 import WireFormat
@@ -35,13 +35,18 @@ package final class PoolSimulation {
     let pool: PoolID
     package private(set) lazy var leases = SimulatedLeases(self)
 
-    package init(_ settings: SimulationSettings) {
+    /// The state of the real pool that a rehearsal copies. Such a simulation checks nothing.
+    let original: PoolState?
+
+    /// - Parameter original: with a state, the simulation begins without servers (see `PoolCopy`).
+    package init(_ settings: SimulationSettings, copying original: PoolState? = nil) {
         precondition((1...7).contains(settings.servers), "a simulation has 1 to 7 servers at the beginning")
         self.settings = settings.adapted
         random = SplitMix64(seed: settings.seed)
         report = SimulationReport(seed: settings.seed)
-        pool = random.identifier()
-        found()
+        self.original = original
+        pool = original?.pool?.pool ?? random.identifier()
+        if original == nil { found() }
     }
 
     /// Runs faults and work for the time in the settings, then repairs everything and checks that the pool recovers.
@@ -143,7 +148,7 @@ package final class PoolSimulation {
         guard server.isRunning else { return }
         let effects = server.step(input, at: server.clock.time(at: now))
         // The checks come first: answers among the effects are compared with the entries that this step committed.
-        inspector.checkAfterStep(server)
+        if original == nil { inspector.checkAfterStep(server) }
         perform(effects, of: server)
         reschedule(server)
         followUp()
@@ -172,6 +177,7 @@ package final class PoolSimulation {
     }
 
     func violated(_ sentence: String) {
+        guard original == nil else { return }
         report.violations.append(SimulationViolation(event: report.events, nanoseconds: now, sentence: sentence))
     }
 }

@@ -9,12 +9,15 @@ struct SimulatedCoding: PoolCoding {
     var newestFormat = PoolCommand.newestFormat
     /// A planted bug: the restored state has a different event history than the stored state. Only the digest shows the difference.
     var decodesWrongly = false
+    /// The state of a rehearsal's first snapshot, which has no bytes. All its agents share this value.
+    var original: PoolState?
 
     func bytes(of entry: PoolEntry) -> [UInt8] { WirePoolCoding().bytes(of: entry) }
     func bytes(of entry: RaftEntry) -> [UInt8] { WirePoolCoding().bytes(of: entry) }
     func bytes(of parts: PoolStateParts) -> [UInt8] { WirePoolCoding().bytes(of: parts) }
 
     func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
+        if let original, data.isEmpty { return original }
         let state = try WirePoolCoding().decode(data)
         guard decodesWrongly else { return state }
         var parts = state.parts

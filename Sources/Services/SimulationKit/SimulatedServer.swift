@@ -8,6 +8,8 @@ import SimulatedHost
 final class SimulatedServer {
     let id: ServerID
     let introduction: NewServer
+    /// The real server that a rehearsal copies.
+    var original: Server?
     /// The agent; nil while it does not run. Reading it copies the whole value, so use `isRunning` or `examine` where time matters.
     private(set) var core: Agent?
     private(set) var isRunning = false

@@ -8,6 +8,7 @@ extension PoolSimulation {
 
     /// The facts of a server, with the repositories that it sees.
     func facts(of server: SimulatedServer, seeing places: [RepositoryPlace]) -> ServerFacts {
+        if let real = server.original?.facts { return leases.findsRepositories(on: server) ? real : real.seeing([]) }
         let seen = leases.findsRepositories(on: server) ? places.filter { $0.identity == storage.identity } : []
         return server.host.facts.seeing(
             seen.map { RepositorySighting(identity: $0.identity, capacity: Mebibytes(1 << 20), free: Mebibytes(1 << 19), canClone: true) })

@@ -6,6 +6,7 @@ import { MachinesScreen } from "./machines.js";
 import { NewMachineScreen } from "./new-machine.js";
 import { PeopleScreen } from "./people.js";
 import { PoolScreen } from "./pool.js";
+import { RehearsalScreen } from "./rehearsal.js";
 import { ServerScreen } from "./server.js";
 import { ServersScreen } from "./servers.js";
 import { SettingsScreen } from "./settings.js";
@@ -22,6 +23,7 @@ const LISTS = new Map([
   ["history", HistoryScreen],
   ["people", PeopleScreen],
   ["settings", SettingsScreen],
+  ["rehearsal", RehearsalScreen],
   ["licences", LicencesScreen],
 ]);
 

@@ -98,6 +98,7 @@ export function PoolScreen() {
           : "Everything is fine"
       }>
       <${SliderButton} />
+      ${!view.isPast && session.account?.seesWholePool && html`<a class="button" href="/ui/rehearsal">Rehearse a fault</a>`}
       ${mayAct(session, "user") && !view.isPast && html`
         <a class="button primary" href="/ui/vms/new">
           <${Icon} name="plus" size=${16} />

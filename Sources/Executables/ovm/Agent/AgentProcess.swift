@@ -155,7 +155,7 @@ struct AgentProcess {
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
-            pages: pages)
+            pages: pages, rehearsals: RehearsalProcess())
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)

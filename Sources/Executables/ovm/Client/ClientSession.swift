@@ -12,7 +12,8 @@ enum ClientSession {
     ///
     /// - Throws: `ExitCode`: 1 refused, 3 no master reachable, 4 outcome unknown. The message is then already on standard error.
     static func run(
-        _ options: ClientOptions, reason: String? = nil, isStream: Bool = false, _ body: (PoolClient, Console) async throws -> Void
+        _ options: ClientOptions, reason: String? = nil, isStream: Bool = false, limits: ClientLimits = ClientLimits(),
+        _ body: (PoolClient, Console) async throws -> Void
     ) async throws {
         do {
             let path = try PoolFile.locate(option: options.pool, environment: ProcessInfo.processInfo.environment)
@@ -20,7 +21,7 @@ enum ClientSession {
             let file = try store.read()
             guard file.hasCredential else { throw PoolFileError.loggedOut(path: store.path) }
             var client = try PoolClient(
-                file: file, store: store, reason: reason, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+                file: file, store: store, reason: reason, limits: limits, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
             client.onWarning = { Console.note(TextTable.printable("Warning: \($0.cause.followed(by: $0.remedy))") + "\n") }
             do {
                 try await body(client, Console(answers: options.answer.form(isStream: isStream)))

@@ -125,7 +125,7 @@ package final class SimulatedLeases {
 
     /// Starts the holder too after a boot, and connects the two.
     func agentStarted(on server: SimulatedServer) {
-        guard isOn else { return }
+        guard isOn, server.original?.lease.holder.state ?? .ready == .ready else { return }
         haltedAgents[server.id] = nil
         if let holder = holders[server.id] { return holder.connectAgent() }
         let holder = SimulatedHolder(on: server, self)
