@@ -22,12 +22,13 @@ struct DemoTests {
         }
     }
 
-    @Test("the demonstration succeeds: create, join, start, kill the master, return")
+    @Test("the demonstration succeeds: create, join, start, kill the master, return, cut the power")
     func tellsStory() throws {
-        let outcome = try scene.run("pool", "demo", "--dir", folder, "--once")
+        let outcome = try scene.run("pool", "demo", "--dir", folder, "--once", "--power-cut")
 
         #expect(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
         #expect(outcome.output.contains("failover: "))
+        #expect(outcome.output.contains(" s after the power cut"))
         let caughtUp = try #require(outcome.output.firstMatch(of: #/is back and has caught up with all (\d+) log entries/#))
         #expect(try #require(Int(caughtUp.output.1)) > 10)
         #expect(try processes().isEmpty)

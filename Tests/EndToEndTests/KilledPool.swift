@@ -48,6 +48,13 @@ final class KilledPool {
         agent.waitUntilExit()
     }
 
+    /// Kills the host, the holder and the agent of a server.
+    func cutPower(_ name: String) throws {
+        kill(name)
+        let processes = try FileManager.default.contentsOfDirectory(atPath: "/proc").compactMap { Int32($0).map(ChildProcess.init) }
+        for process in processes where process.isRunning(with: directory(name)) { process.send(SIGKILL) }
+    }
+
     /// Suspends an agent. Its connections stay open.
     func suspend(_ name: String) { agents[name].map { _ = Foundation.kill($0.processIdentifier, SIGSTOP) } }
     func resume(_ name: String) { agents[name].map { _ = Foundation.kill($0.processIdentifier, SIGCONT) } }

@@ -6,7 +6,7 @@ import PoolModel
 import ServerEnvironment
 
 extension DemoPool {
-    /// Runs the demonstration: create the pool, add servers, start virtual machines, kill the master, start it again.
+    /// Runs the demonstration: create the pool, add servers, start virtual machines, kill the master, start it again, cut the power.
     package func tell() async throws {
         try prepareFolder()
         try chooseServers()
@@ -20,6 +20,7 @@ extension DemoPool {
         if servers.count >= 3 {
             let killed = try await killMaster()
             try await bringBack(killed)
+            if settings.cutsPower { try await cutPower() }
         } else {
             say("The demo skips the failover, because a pool needs at least 3 servers to survive the loss of its master.")
         }
