@@ -183,6 +183,12 @@ let services: [Target] = [
             "NIOFoundationEssentialsCompat", "SystemBasics",
         ]),
     module(
+        "Alerting", layer: "Services",
+        mayImport: [
+            "PoolMessages", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "PoolStateMachine", "OpenSSLTransport",
+            "ServerEnvironment", "SystemBasics", "Logging",
+        ]),
+    module(
         "OpenIDConnect", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "OpenSSLTransport", "Logging", "NIOCore",
@@ -215,7 +221,7 @@ let executables: [Target] = [
         name: "ovm",
         dependencies: dependencies([
             "AgentPorts", "AgentCore", "AgentRuntime", "ConsoleStreams", "PeerNetworking", "APIServer", "APIClient", "OpenIDConnect",
-            "PoolSetup", "ServerDoctor", "SimulationKit",
+            "PoolSetup", "ServerDoctor", "SimulationKit", "Alerting",
             "LeaseDevices", "Leases", "PoolMessages",
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
@@ -292,6 +298,10 @@ let testTargets: [Target] = [
         ]),
     tests(
         of: "PoolSetup", alsoImport: ["APIClient", "AgentPorts", "PoolModel", "RaftCore", "ServerEnvironment", "OpenSSLTransport"]),
+    tests(
+        of: "Alerting",
+        alsoImport: ["AgentCore", "AgentPorts", "PoolModel", "PoolMessages", "PoolStateMachine", "ServerEnvironment", "Logging"],
+        exclude: ["receivers.py"]),
     tests(of: "ServerDoctor", alsoImport: ["APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(
         of: "SimulationKit",

@@ -10,8 +10,8 @@ case $purpose in
   program) packages=("${program[@]}") ;;
   # openssl is the program: a test checks our certificates with it. The tests of the storage download with curl, and make small XFS file
   # systems. The last three are for the import of disk images; servers need them, too.
-  # The test of the storage bar needs iproute2 and libnftables1.
-  build) packages=("${program[@]}" iproute2 libnftables1 openssl curl xfsprogs qemu-utils bubblewrap xorriso) ;;
+  # The test of the storage bar needs iproute2 and libnftables1. The tests of alerts send mail to aiosmtpd.
+  build) packages=("${program[@]}" iproute2 libnftables1 openssl curl python3-aiosmtpd xfsprogs qemu-utils bubblewrap xorriso) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
   # For `make test-web-types`.

@@ -17,6 +17,8 @@ package struct ChildProgram {
     private static let environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1"]
     /// The limit for an input that comes from outside, in bytes.
     package static let inputLimit = 32 * 1_024
+    /// The file under which the program finds its second input.
+    package static let secondInputPath = "/dev/fd/3"
 
     package let path: String
     private let arguments: [String]
@@ -28,20 +30,31 @@ package struct ChildProgram {
 
     /// - Parameters:
     ///   - input: the standard input, for texts that other users must not see in the list of processes.
+    ///   - secondInput: another such text of at most `inputLimit` bytes, for a program that needs its standard input for data.
     ///   - check: called about ten times a second. If it throws, the program is killed.
     ///   - onOutput: receives the standard output in parts.
     /// - Returns: the end of the program, or the value of `errno` if it was not started.
     package func run<Stop: Error>(
-        input: [UInt8] = [], check: () throws(Stop) -> Void, onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
+        input: [UInt8] = [], secondInput: [UInt8]? = nil, check: () throws(Stop) -> Void,
+        onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
     ) throws(Stop) -> Result<End, SystemFailure> {
+        precondition(secondInput?.count ?? 0 <= Self.inputLimit, "the second input of \(path) was too long")
+        var second: [Int32] = [-1, -1]
         var source: [Int32] = [-1, -1]
         var output: [Int32] = [-1, -1]
         var errors: [Int32] = [-1, -1]
-        defer { for descriptor in source + output + errors where descriptor >= 0 { close(descriptor) } }
+        defer { for descriptor in source + second + output + errors where descriptor >= 0 { close(descriptor) } }
         // Both ends of the first pipe stay open here, so writing causes no signal.
         guard ovm_pipe(&source) == 0, ovm_pipe(&output) == 0, ovm_pipe(&errors) == 0, fcntl(source[1], F_SETFL, O_NONBLOCK) == 0
         else { return .failure(SystemFailure(code: errno)) }
-        let streams = ProgramStart.Streams.descriptors(input: source[0], output: output[1], errors: errors[1])
+        if let secondInput {
+            guard ovm_pipe(&second) == 0, write(second[1], secondInput, secondInput.count) == secondInput.count else {
+                return .failure(SystemFailure(code: errno))
+            }
+            close(second.removeLast())
+        }
+        let streams = ProgramStart.Streams.descriptors(
+            input: source[0], output: output[1], errors: errors[1], secondInput: secondInput == nil ? nil : second[0])
         let process: pid_t
         switch ProgramStart(path: path, arguments: arguments, environment: Self.environment, streams: streams).start() {
         case .success(let started): process = started

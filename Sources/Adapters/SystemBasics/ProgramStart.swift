@@ -4,13 +4,14 @@ import Glibc
 /// The one way in which `ovm` starts another program (posix_spawn(3)).
 ///
 /// The program gets its arguments as a list, so no shell reads them. It gets the usual handling of signals, although the agent ignores
-/// some. It inherits no open file besides the standard three.
+/// some. It inherits no open file besides its streams.
 package struct ProgramStart {
     /// The standard input, output and error output of the program.
     package enum Streams {
         /// Those of this process.
         case inherited
-        case descriptors(input: Int32, output: Int32, errors: Int32)
+        /// `secondInput` becomes the descriptor 3.
+        case descriptors(input: Int32, output: Int32, errors: Int32, secondInput: Int32? = nil)
         /// No input. Both outputs are appended to this file, which only its owner can read.
         case log(String)
     }
@@ -58,16 +59,21 @@ package struct ProgramStart {
         posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF) | group.rawValue)
         switch streams {
         case .inherited: break
-        case .descriptors(let input, let output, let errors):
+        case .descriptors(let input, let output, let errors, let secondInput):
             posix_spawn_file_actions_adddup2(&actions, input, 0)
             posix_spawn_file_actions_adddup2(&actions, output, 1)
             posix_spawn_file_actions_adddup2(&actions, errors, 2)
+            if let secondInput { posix_spawn_file_actions_adddup2(&actions, secondInput, 3) }
         case .log(let file):
             posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
             posix_spawn_file_actions_addopen(&actions, 1, file, O_WRONLY | O_CREAT | O_APPEND, 0o600)
             posix_spawn_file_actions_adddup2(&actions, 1, 2)
         }
-        _ = ovm_keep_files_from_child(&actions)
+        if case .descriptors(_, _, _, .some) = streams {
+            _ = posix_spawn_file_actions_addclosefrom_np(&actions, 4)
+        } else {
+            _ = ovm_keep_files_from_child(&actions)
+        }
         let (words, variables) = (Self.copies([path] + arguments), Self.copies(environment ?? []))
         defer { (words + variables).forEach { free($0) } }
         var process: pid_t = 0

@@ -16,7 +16,8 @@ struct OVM: AsyncParsableCommand {
         subcommands: [
             PoolCommand.self, ServerCommand.self, VirtualMachineCommand.self, StorageCommand.self, DiskCommand.self, ISOCommand.self,
             TemplateCommand.self, RuleCommand.self, AccountCommand.self,
-            GroupCommand.self, LoginCommand.self, LogoutCommand.self, TaskCommand.self, EventCommand.self, AgentCommand.self,
+            GroupCommand.self, LoginCommand.self, LogoutCommand.self, TaskCommand.self, EventCommand.self, AlertCommands.self,
+            AgentCommand.self,
             LeaseHolderCommand.self, DoctorCommand.self, SimulateCommand.self, SimulatedHostCommand.self, ManualCommand.self,
             RehearsalPlayCommand.self,
         ])

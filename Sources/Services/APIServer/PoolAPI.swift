@@ -22,6 +22,7 @@ package final class PoolAPI: Sendable {
     let consoles: any ConsoleGateway
     let generation: PoolGeneration
     let signOn: any SignOnPort
+    let alerts: (any AlertPort)?
     let volumes: any VolumePort
     let pages: (any PageSource)?
     let rehearsals: (any RehearsalPlayer)?
@@ -46,6 +47,7 @@ package final class PoolAPI: Sendable {
         AccessTokenHandlers.routes,
         AccountHandlers.routes,
         AdoptionHandlers.routes,
+        AlertHandlers.routes,
         AuthorityHandlers.routes,
         BrowserSessionHandlers.routes,
         CapacityHandlers.routes,
@@ -99,6 +101,7 @@ package final class PoolAPI: Sendable {
     ///   - audit: gets a line for each change, opened console and wrong credential.
     ///   - volumes: the storage of this server, which receives uploads; nil if this agent manages none.
     ///   - signOn: logs people in at the identity provider of their organisation.
+    ///   - alerts: sends test messages; nil if this agent sends no alerts.
     ///   - pages: the files of the web UI; nil if the program was built without them.
     ///   - rehearsals: plays faults on a copy of the pool; nil if this agent has no simulator.
     package init(
@@ -106,7 +109,8 @@ package final class PoolAPI: Sendable {
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
-        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
+        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), alerts: (any AlertPort)? = nil,
+        pages: (any PageSource)? = nil,
         rehearsals: (any RehearsalPlayer)? = nil
     ) {
         pool = PoolAccess(gateway, archive)
@@ -121,6 +125,7 @@ package final class PoolAPI: Sendable {
         self.generation = generation
         self.audit = AuditLog(audit)
         self.signOn = signOn
+        self.alerts = alerts
         self.pages = pages
         self.rehearsals = rehearsals
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)

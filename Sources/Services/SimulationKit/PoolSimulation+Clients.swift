@@ -16,6 +16,7 @@ extension PoolSimulation {
             writeAnswered(client, .outcome(.done(.none), index: checks.reference.appliedIndex.next))
             return client
         }
+        let principal = command.isAlertReport ? .server(server.id) : principal
         step(server, .submit(client, command, principal: principal, reason: "", idempotency: nil))
         return client
     }

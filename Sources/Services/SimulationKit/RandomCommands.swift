@@ -27,7 +27,7 @@ struct RandomCommands {
         // A pool that never had leases takes no random number here, so that older seeds replay the same faults.
         if state.settings.availability.termsChangedAt > .zero, random.happens(40_000) { return protection(of: machine) }
         switch random.below(28) {
-        case 0..<10: return putTag(machine)
+        case 0..<10: return aboutAlerts() ?? putTag(machine)
         case 10: return TagKey("key\(random.below(8))").map { .deleteTag(machine, key: $0) } ?? putTag(machine)
         case 11..<15: return .startMachine(machine)
         case 15, 16: return .stopMachine(machine, force: random.happens(500_000))

@@ -13,13 +13,15 @@ export const SCREENS = [
   ["vms", "Machines", "machines"],
   ["servers", "Servers", "servers"],
   ["storage", "Storage", "storage"],
+  ["alerts", "Alerts", "bell"],
   ["tasks", "Tasks", "tasks"],
   ["history", "History", "history"],
   ["people", "People", "people"],
   ["settings", "Settings", "settings"],
 ];
 /** @param {Session} session */
-export const screensFor = (session) => SCREENS.filter(([path]) => path !== "storage" || session.features.includes("storage"));
+export const screensFor = (session) =>
+  SCREENS.filter(([path]) => (path === "alerts" ? session.account?.seesWholePool : path !== "storage" || session.features.includes("storage")));
 
 /** @param {{ view: PoolView }} props */
 function Connection({ view }) {
@@ -151,6 +153,7 @@ export function Layout({ children, openPalette, onLogOut }) {
               <a href=${`/ui/${path}`} aria-current=${path === chosen ? "page" : undefined}>
                 <${Icon} name=${icon} />
                 <span>${word}</span>
+                ${path === "alerts" && view.pool?.openAlerts > 0 && html`<i class="dot" title=${count(view.pool.openAlerts, "open alert")}></i>`}
                 ${path === "vms" && trouble > 0 && html`<i class="dot" title="Some machines need attention"></i>`}
               </a>
             </li>

@@ -1,4 +1,5 @@
 // Which URL shows which screen.
+import { AlertsScreen } from "./alerts.js";
 import { HistoryScreen } from "./history.js";
 import { LicencesScreen } from "./licences.js";
 import { MachineScreen } from "./machine.js";
@@ -19,6 +20,7 @@ const LISTS = new Map([
   ["vms", MachinesScreen],
   ["servers", ServersScreen],
   ["storage", StorageScreen],
+  ["alerts", AlertsScreen],
   ["tasks", TasksScreen],
   ["history", HistoryScreen],
   ["people", PeopleScreen],

@@ -21,6 +21,8 @@ function troubles(view) {
   const found = [];
   /** @param {Look} status @param {string} title @param {string} href @param {string} text */
   const add = (status, title, href, text) => found.push({ status, title, href, text });
+  if (view.pool?.openAlerts && !view.isPast)
+    add({ tone: "warn", symbol: "bell", word: "Alerts" }, "Pool", "/ui/alerts", `The pool has ${count(view.pool.openAlerts, "open alert")}.`);
   for (const text of view.pool?.blockedReasons ?? [])
     add({ tone: "warn", symbol: "error", word: "Pool" }, "Pool", "/ui/settings", text);
   for (const server of view.list("servers")) {

@@ -109,12 +109,12 @@ extension PoolView {
     /// The cause for each way whose last delivery failed.
     package var alertFailures: [AlertWay: Message] { isComplete ? state.alerts.failures : [:] }
 
-    /// Where alerts go. A secret that is set reads `hidden`.
+    /// Where alerts go. A valid placeholder stands for each secret that is set.
     package var alertSettings: AlertSettings {
         guard isComplete else { return AlertSettings() }
         var shown = state.alerts.settings
         if !shown.mailPassword.isEmpty { shown.mailPassword = "hidden" }
-        if !shown.webhook.isEmpty { shown.webhook = "hidden" }
+        if !shown.webhook.isEmpty { shown.webhook = "https://hidden" }
         return shown
     }
 }

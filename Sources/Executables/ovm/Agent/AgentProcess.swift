@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import AgentRuntime
+import Alerting
 import APIClient
 import APIDocuments
 import APIServer
@@ -140,6 +141,9 @@ struct AgentProcess {
         let history = UsageHistory(folder: "\(directory.path)/usage", pool: try UniqueIdentifier.required(configuration.pool))
         let query = try NetworkAddress.required(configuration.apiAddress)
         let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
+        let alerts = AlertDuty(
+            on: ServerID(configuration.server), pool: loop, clock: SystemClock(), directory: directory, log: Logger(label: "ovm.alerts")
+        ) { (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.authority.certificate)) }
         let server = APIListener(
             configuration: APIListenerConfiguration(
                 host: query.host, port: query.port, tls: certificates.query, issuer: certificates.issuer,
@@ -155,7 +159,7 @@ struct AgentProcess {
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
-            pages: pages, rehearsals: RehearsalProcess())
+            alerts: alerts, pages: pages, rehearsals: RehearsalProcess())
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
@@ -168,7 +172,7 @@ struct AgentProcess {
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await leases.keepNote(boot: boot, loop) },
-                    { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
+                    { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])
         } catch {
@@ -316,4 +320,8 @@ struct AgentProcess {
         ports.power = power
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
     }
+}
+
+extension PoolTime {
+    fileprivate init(endOf certificate: Certificate) { self.init(milliseconds: certificate.lifetime.notAfter.secondsSinceEpoch * 1_000) }
 }

@@ -4,7 +4,32 @@ import PoolModel
 enum AlertWords {
     static let all: [Message: String] = [
         .alertAddressInvalid: "A mail address is not valid. => Write each address like ops@example.org, without a name and without spaces.",
+        .alertAgentBlocked: "The agent of server {server} waits for an operator. {reason}",
+        .alertAgentDown: """
+        Agent down, server alive: server {server} does not answer the master, but renews its lease on the storage. Its virtual machines \
+        keep running, and nobody can manage them. => Check its management network, and its agent[: `systemctl status ovm-agent` on \
+        {server}].{@server-show {server}}
+        """,
+        .alertAgentStopped: """
+        The agent of server {server} was stopped, and has not started again. => Switch the server on, or start its agent[: `systemctl \
+        start ovm-agent` on {server}].{@server-show {server}}
+        """,
+        .alertAuthorityEnds: """
+        The pool's certificate authority {days?expires in {days} {days>1?days|day}|has expired}. Clients reject all servers after its \
+        end. => Replace the authority[: `ovm pool authority rotate`].
+        """,
+        .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
         .alertIsOver: "Alert {alert} ({kind}) is over.",
+        .alertLeaseWithoutMaster: """
+        {count>1?These servers renew their leases|This server renews its lease} only on the storage: {servers}{rest? and {rest} more}. A \
+        fault of the storage would freeze the protected machines there. => Check the connection to the master, and the journal of the \
+        agent[: `journalctl -u ovm-agent`].
+        """,
+        .alertLeaseWithoutStorage: """
+        {count>1?These servers renew their leases|This server renews its lease} only through the master: {servers}{rest? and {rest} \
+        more}. A fault of the network or of the agent would freeze the protected machines there. => Check the shared storage, and the \
+        lease holder[: `ovm doctor` on the server].
+        """,
         .alertLoginIncomplete: """
         A login needs a mail server, a user and a password. Another server or user needs the password again. => Give all three[: `ovm \
         alert set --mail-server URL --mail-user NAME --mail-password`]. To send without a login, remove the user[: `ovm alert unset \
@@ -14,13 +39,89 @@ enum AlertWords {
         The user or the password for the mail server is not valid. => Use at most {limit} bytes for each, without control characters. The \
         user must not have a colon.
         """,
+        .alertMachinesDown: """
+        {count>1?{count} protected machines cannot|A protected machine cannot} start again: {vms}{rest? and {rest} more}. {count>1?The \
+        reason for the first one: }{reason}
+        """,
         .alertMailServerInvalid: """
         The mail server is not valid. => Write it like smtp://mail.example.org:587 or smtps://mail.example.org, without a user and \
         without a path.
         """,
+        .alertNoMaster: """
+        Server {server} has lost the majority of the pool, and knows no master. It can change nothing, and it starts no machine of a \
+        failed server. => Check its network, and start the servers that are down. If too many servers are lost for good, recover the \
+        pool[: `ovm pool recover --help`].
+        """,
+        .alertNoRoom: "The pool has no room for the failure of a server. {reason}",
         .alertProxyInvalid: "The proxy is not valid. => Write it like http://proxy.example.org:3128, without a user and without a path.",
+        .alertRebootFailed: "The rolling restart has failed (task {task}). {cause}",
+        .alertRepositoryFull: """
+        Repository "{repository}" is full. Virtual machines with disks there may get write errors. => Enlarge the storage, delete disks, \
+        or empty the bin[: `ovm storage empty-bin {repository}`].{@storage-show {repository}}
+        """,
+        .alertRepositoryNearlyFull: """
+        Repository "{repository}" is nearly full. => Enlarge the storage, delete disks, or empty the bin[: `ovm storage empty-bin \
+        {repository}`].{@storage-show {repository}}
+        """,
+        .alertSendBusy: "Server {server} is busy with other tests of alerts. => Try again in a few seconds.",
+        .alertSendFailed: """
+        Server {server} could not send to {way=mail?the mail server|the webhook}. {detail?The answer of curl: {detail}. }=> \
+        {fault=name?Check the name of the host, and the DNS of the server.}{fault=connection?Check the address, the port and the \
+        firewall.}{fault=certificate?Use the name that the certificate has. If your organisation has its own authority, add it to each \
+        server with update-ca-certificates.}{fault=tls?Check that the other side offers TLS on this port. A login to a mail server needs \
+        TLS.}{fault=login?Check the user and the password.}{fault=other?Check the settings[: `ovm alert settings`].}
+        """,
+        .alertSendmailFailed: """
+        The sendmail of server {server} has failed with status {status}. {detail?Its answer: {detail}. }=> Check the mail system of this \
+        server.
+        """,
+        .alertSendNoProgram: """
+        Server {server} cannot run {program}. => {mail?Install a mail system on each server, or name a mail server[: `ovm alert set \
+        --mail-server URL`].|Install the package curl.}
+        """,
+        .alertSendRecipientRefused: """
+        The mail server has accepted the mail of server {server} only for some recipients. Its answer: {detail}. => Correct the \
+        recipients[: `ovm alert set --mail-to ADDRESS`].
+        """,
+        .alertSendRefused: """
+        {way=mail?The mail server|The webhook} has refused the message of server {server}. Its answer: {detail}. => Check the \
+        {way=mail?sender and the recipients, and whether the mail server needs a login|URL of the webhook. The pool follows no redirect}.
+        """,
+        .alertSendTimedOut: """
+        Server {server} got no complete answer from {way=mail?the mail system|the webhook} within {seconds} s. => Check the address, the \
+        port and the firewall.
+        """,
+        .alertServerCertificateEnds: """
+        The certificate of server {server} {days?expires in {days} {days>1?days|day}|has expired}, and its agent could not renew it. => \
+        The journal of the agent has the cause[: `journalctl -u ovm-agent` on {server}].{@server-show {server}}
+        """,
+        .alertServerDead: """
+        Server {server} was declared dead, and is still missing. => Boot the server again, or remove it from the pool[: `ovm server \
+        remove {server}`].{@server-show {server}}
+        """,
+        .alertServerFenced: """
+        Server {server} was fenced{cause=lease-ended?, because its lease ended}{cause=requested? on request}{cause=network-lost?, because \
+        it lost its networks}{cause=storage-lost?, because it lost a repository}. {machines?The pool starts its protected machines \
+        ({machines}) on other servers.|It had no protected machines.} => Check its power, its network and its storage. The server returns \
+        by itself after a boot.[ `ovm server show {server}` has the details.]{@server-show {server}}
+        """,
+        .alertServerUnreachable: """
+        Server {server} is unreachable. The state of its virtual machines is unknown. => Check its power, its network and its agent. If \
+        you have seen that the server is off, declare it dead[: `ovm server declare-dead {server}`].{@server-show {server}}
+        """,
         .alertSettingsChanged: "The settings for alerts were changed. {ways?The pool sends alerts by {ways:and}|The pool sends no alerts}.",
+        .alertsGoNowhere: """
+        The pool sends its alerts nowhere. => An administrator can set a recipient or a webhook[: `ovm alert set --help`].
+        """,
+        .alertsNeedWholePool: """
+        Alerts are about the whole pool, and your account sees only a part of it. => Use an account that sees the whole pool.
+        """,
+        .alertTest: "This is a test. Server {server} can send the alerts of the pool this way.",
         .alertTooManyRecipients: "Alerts can have at most {limit} recipients. => Use a mailing list for more.",
+        .alertWebCertificateEnds: """
+        The organisation's certificate {days?expires in {days} {days>1?days|day}|has expired}. Browsers reject the web UI after its end. \
+        => Set a new one[: `ovm pool certificate set CHAIN KEY`].{@pool-set}
+        """,
         .alertWebhookInvalid: """
         The URL of the webhook is not valid. => Begin it with https:// or http://. Use at most {limit} ASCII characters, and no spaces.
         """,

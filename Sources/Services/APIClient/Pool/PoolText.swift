@@ -11,6 +11,7 @@ package enum PoolText {
         list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
+        list.add("alerts", pool.openAlerts.map { $0 == 0 ? "none" : "\($0) open (`ovm alert ls`)" })
         list.add("to do", pool.blockedReasons ?? [])
         list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
         list.add("high availability", pool.highAvailability.map(ProtectionText.line))

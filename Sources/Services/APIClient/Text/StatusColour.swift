@@ -15,9 +15,9 @@ enum StatusColour {
         switch status {
         case "Running", "active", "done", "unused", "ready", "passed": green
         case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "making", "resizing", "deleting",
-            "preparing":
+            "preparing", "warning":
             yellow
-        case "Error", "Unknown", "unreachable", "blocked", "dead", "fenced", "failed", "missing": red
+        case "Error", "Unknown", "unreachable", "blocked", "dead", "fenced", "failed", "missing", "critical": red
         default: nil
         }
     }

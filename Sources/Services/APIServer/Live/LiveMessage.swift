@@ -94,12 +94,14 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
     }
 
     private enum Key: String, CodingKey {
+        case openAlerts
         case id, name, authority, formatVersion, settings, servers, machines, capacity, free, blockedReasons
     }
 
     func encode(to encoder: any Encoder) throws {
         var members = encoder.container(keyedBy: Key.self)
         try members.encode(pool.id, forKey: .id)
+        try members.encodeIfPresent(pool.openAlerts, forKey: .openAlerts)
         try members.encode(pool.name, forKey: .name)
         try members.encode(pool.authority, forKey: .authority)
         try members.encode(pool.formatVersion, forKey: .formatVersion)

@@ -7,7 +7,8 @@ import PoolStateMachine
 /// The metrics of the pool's state. Servers that have applied the same log show the same values.
 enum PoolMetrics {
     static func tables(of state: PoolView) -> [MetricTable] {
-        state.isComplete ? pool(state) + servers(state) + repositories(state) + machines(state) : machines(state)
+        state.isComplete
+            ? pool(state) + servers(state) + repositories(state) + AlertHandlers.metrics(of: state) + machines(state) : machines(state)
     }
 
     private static func pool(_ state: PoolView) -> [MetricTable] {

@@ -42,6 +42,7 @@ enum OpenAPIExample {
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
+        "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
         "Server.overcommittedMiB",
@@ -87,6 +88,9 @@ enum OpenAPIExample {
 
     private static let words = [
         "slots": "auto", "slotsPath": "/OVS/.ovm-leases",
+        "mailTo": "ops@example.org", "mailFrom": "ovm@example.org", "mailServer": "smtp://mail.example.org:587", "mailUser": "ovm",
+        "webhook": "https://chat.example.org/hooks/secret", "proxy": "http://proxy.example.org:3128", "Alert.subject": "server/2",
+        "Alert.code": "alert-server-unreachable", "Alert.message": "Server bravo is unreachable.",
         "id": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "name": "web01",
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",

@@ -28,6 +28,7 @@ extension PoolDocument {
     /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
     init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
         self.init(state, pool)
+        openAlerts = state.alerts?.count(where: \.isOpen)
         if let warning = CertificateHandlers.warning(in: state, at: max(now, state.poolTime)) {
             blockedReasons = (blockedReasons ?? []) + [warning]
         }

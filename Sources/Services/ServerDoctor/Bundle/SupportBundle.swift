@@ -38,7 +38,7 @@ package struct SupportBundle {
     private static let questions: [(file: String, words: [String])] = [
         ("pool-status.json", ["pool", "status"]), ("pool-servers.json", ["server", "ls"]), ("pool-machines.json", ["vm", "ls"]),
         ("pool-events.json", ["event", "ls", "--limit", "1000"]), ("pool-tasks.json", ["task", "ls"]),
-        ("pool-storage.json", ["storage", "ls"]), ("pool-disks.json", ["disk", "ls"]),
+        ("pool-storage.json", ["storage", "ls"]), ("pool-disks.json", ["disk", "ls"]), ("pool-alerts.json", ["alert", "ls", "--all"]),
     ]
 
     private static func journal(of unit: String) -> [String] {

@@ -1,0 +1,170 @@
+package import PoolModel
+
+/// Finds the causes of alerts in the pool's state. That can take a tenth of a second in a large pool, so it never runs on the event loop.
+///
+/// A new kind of alert is a message, and a function here that returns its findings.
+package struct AlertCauses {
+    /// The end of a certificate that is not in the state is announced so many days ahead.
+    private static let serverCertificateDays: Int64 = 30
+    private static let authorityDays: Int64 = 90
+    /// The percentages of used space at which a repository's alerts begin, and below which they end.
+    private static let nearlyFull = (begin: 90, end: 87)
+    private static let full = (begin: 98, end: 96)
+    /// A server that is down by plan, or that has just joined, gets this time.
+    private static let plannedAbsence = Duration.seconds(30 * 60)
+    private static let failedRebootLifetime = Duration.seconds(24 * 3_600)
+    private static let mostNames = 8
+
+    private let state: PoolState
+    private let time: PoolTime
+
+    /// - Parameter time: the present time. The pool's own time stands still while nothing changes.
+    package init(_ state: PoolState, at time: PoolTime) { (self.state, self.time) = (state, time) }
+
+    /// The findings of the master, in a fixed order.
+    ///
+    /// - Parameters:
+    ///   - lackOfRoom: the message of a recent check for room for one failure. Nil if there was room.
+    ///   - authorityEnd: the end of the certificate of the pool's authority.
+    package func ofPool(lackOfRoom: Message?, authorityEnd: PoolTime) -> [AlertFinding] {
+        let servers = state.activeServers.compactMap(finding)
+        let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd)]
+        return servers + leases + repositories + deliveries + others.compactMap(\.self)
+    }
+
+    /// The findings that only a server itself can make.
+    package func of(_ server: ServerID, certificateEnd: PoolTime) -> [AlertFinding] {
+        let days = days(until: certificateEnd)
+        guard days <= Self.serverCertificateDays, let name = state.servers[server]?.name else { return [] }
+        let message = Message.alertServerCertificateEnds(server: name, days: days)
+        return [AlertFinding(Self.subject(ofCertificate: server), days > 0 ? .warning : .critical, message, hold: .seconds(120))]
+    }
+
+    /// The alerts that this server opens and ends: its own ones, and as the master all that belong to no other server.
+    package func alerts(watchedBy server: ServerID, isMaster: Bool) -> [Alert] {
+        guard isMaster else { return state.alerts.all.filter { $0.cause.subject == Self.subject(ofCertificate: server) } }
+        let foreign = Set(state.activeServers.filter { $0.id != server }.map { Self.subject(ofCertificate: $0.id) })
+        return state.alerts.all.filter { !foreign.contains($0.cause.subject) }
+    }
+
+    private static func subject(ofCertificate server: ServerID) -> String { "server-certificate/\(server)" }
+
+    // MARK: Servers
+
+    private func isUp(_ server: Server) -> Bool { server.isSessionOpen && server.isReachable }
+
+    /// All the troubles of one server share one subject. The hold times outlast a fence with the normal lease, so a power cut is one message.
+    private func finding(of server: Server) -> AlertFinding? {
+        guard !isUp(server) else { return nil }
+        let (subject, name) = ("server/\(server.id)", server.name)
+        if server.death != nil { return AlertFinding(subject, .warning, .alertServerDead(server: name), hold: .seconds(20)) }
+        let isGoingDown = server.maintenance.isGoingDown || server.lease.fence?.cause == .shutDown
+        if let fence = server.lease.fence, !isGoingDown || fence.cause == .storageLost {
+            let message = Message.alertServerFenced(server: name, cause: fence.cause.rawValue, machines: fence.ended.count)
+            return AlertFinding(subject, .critical, message, hold: .zero)
+        }
+        if let reason = server.blockedReason, server.isReachable {
+            return AlertFinding(subject, .critical, .alertAgentBlocked(server: name, reason: reason), hold: .seconds(60))
+        }
+        let hasMachines = !state.machines(on: server.id).isEmpty
+        let isPlanned = isGoingDown || server.session == .none || server.isInMaintenance && !hasMachines
+        // An upgrade of the agent releases the session for a moment.
+        let hold: Duration = isPlanned ? Self.plannedAbsence : .seconds(server.isSessionOpen ? 20 : 60)
+        if server.lease.renewal == .storage { return AlertFinding(subject, .warning, .alertAgentDown(server: name), hold: hold) }
+        let message: Message = server.isSessionOpen ? .alertServerUnreachable(server: name) : .alertAgentStopped(server: name)
+        return AlertFinding(subject, hasMachines ? .critical : .warning, message, hold: hold)
+    }
+
+    /// A fault of the storage hits all servers at once, so each way has one alert for all of them.
+    private var leases: [AlertFinding] {
+        guard let slots = state.leaseTerms?.slots else { return [] }
+        func names(renewingBy way: LeaseRenewal) -> [ServerName] {
+            state.activeServers.filter { server in
+                isUp(server) && !server.maintenance.isGoingDown && server.lease.renewal == way
+                    && (slots.isSeen(in: server.facts) || !state.protectedMachines(on: server.id).isEmpty)
+            }.map(\.name).sorted()
+        }
+        return [LeaseRenewal.master, .storage].compactMap { way in
+            let all = names(renewingBy: way)
+            guard !all.isEmpty else { return nil }
+            let (shown, rest) = (Array(all.prefix(Self.mostNames)), max(0, all.count - Self.mostNames))
+            let message: Message =
+                way == .master
+                ? .alertLeaseWithoutStorage(count: all.count, servers: shown, rest: rest)
+                : .alertLeaseWithoutMaster(count: all.count, servers: shown, rest: rest)
+            return AlertFinding("lease/\(way.rawValue)", .warning, message, extent: all.count, hold: .seconds(20))
+        }
+    }
+
+    // MARK: Machines
+
+    private var machinesDown: AlertFinding? {
+        let stuck = state.machines.values.filter { machine in
+            guard let awaited = machine.awaitedStart, machine.placement == nil, awaited.isFailover || state.wouldProtect(machine),
+                machine.awaitedOrder != AwaitedStart.orderOfNew
+            else { return false }
+            return awaited.isGivenUp || state.outlook(ofStarting: machine) == .impossible
+        }.sorted { $0.name < $1.name }
+        guard let first = stuck.first else { return nil }
+        let message = Message.alertMachinesDown(
+            count: stuck.count, vms: stuck.prefix(Self.mostNames).map(\.name), rest: max(0, stuck.count - Self.mostNames),
+            reason: state.blockedReason(toStarting: first))
+        return AlertFinding("machines", .critical, message, extent: stuck.count, hold: .seconds(20))
+    }
+
+    /// A pool that lacks a server has used its reserve. The alert of that server, or the operator's maintenance, explains this already.
+    private func room(_ lack: Message?) -> AlertFinding? {
+        guard let lack else { return nil }
+        let isWhole = state.activeServers.allSatisfy { isUp($0) && !$0.isInMaintenance }
+        return AlertFinding("room", .warning, .alertNoRoom(reason: lack), hold: isWhole ? .seconds(60) : nil)
+    }
+
+    // MARK: The pool
+
+    private var repositories: [AlertFinding] {
+        let open = state.alerts.open
+        return state.repositories.values.sorted { $0.id < $1.id }.compactMap { repository in
+            let subject = "repository/\(repository.id)"
+            let known = open.first { $0.cause.subject == subject }?.cause.severity
+            // A repository that no server sees has not become emptier.
+            guard let used = state.space(of: repository)?.usedPercent else { return AlertFinding(subject, .warning, .empty, hold: nil) }
+            if used >= (known == .critical ? Self.full.end : Self.full.begin) {
+                return AlertFinding(subject, .critical, .alertRepositoryFull(repository: repository.name), hold: .seconds(10))
+            }
+            guard used >= (known == nil ? Self.nearlyFull.begin : Self.nearlyFull.end) else { return nil }
+            return AlertFinding(subject, .warning, .alertRepositoryNearlyFull(repository: repository.name), hold: .seconds(60))
+        }
+    }
+
+    /// The alert ends with the next rolling restart, or after a day.
+    private var failedReboot: AlertFinding? {
+        guard let task = state.tasks.values.filter({ $0.kind == .rebootPool }).max(by: { $0.id < $1.id }), task.state == .failed,
+            let end = task.endedAt, time < end + Self.failedRebootLifetime
+        else { return nil }
+        return AlertFinding("reboot/\(task.id)", .warning, .alertRebootFailed(task: task.id, cause: task.cause), hold: .zero)
+    }
+
+    /// The other way carries this alert.
+    private var deliveries: [AlertFinding] {
+        AlertWay.allCases.compactMap { way in
+            state.alerts.failures[way].map {
+                AlertFinding("delivery/\(way.rawValue)", .warning, .alertDeliveryFails(way: way, cause: $0), hold: .seconds(60))
+            }
+        }
+    }
+
+    private var webCertificate: AlertFinding? {
+        guard let certificate = state.authority.web, certificate.isNearEnd(at: time) else { return nil }
+        let days = days(until: certificate.expiresAt)
+        return AlertFinding("web-certificate", days > 0 ? .warning : .critical, .alertWebCertificateEnds(days: days), hold: .seconds(5))
+    }
+
+    private func authority(ending end: PoolTime) -> AlertFinding? {
+        let days = days(until: end)
+        guard days <= Self.authorityDays else { return nil }
+        return AlertFinding("authority", days > 0 ? .warning : .critical, .alertAuthorityEnds(days: days), hold: .seconds(60))
+    }
+
+    /// Rounded up, so it is 0 only after the end.
+    private func days(until end: PoolTime) -> Int64 { max(0, (end.milliseconds - time.milliseconds + 86_399_999) / 86_400_000) }
+}

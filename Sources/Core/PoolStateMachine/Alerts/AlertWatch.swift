@@ -1,0 +1,66 @@
+package import PoolModel
+
+/// A cause that is present now, and the time for which it must last before the pool's list shows it.
+package struct AlertFinding: Hashable, Sendable {
+    package let cause: AlertCause
+    /// Nil for a cause that only follows from another alert. It keeps its own alert open, but neither opens nor changes it.
+    package let hold: Duration?
+
+    package init(_ subject: String, _ severity: AlertSeverity, _ message: Message, extent: Int = 1, hold: Duration?) {
+        cause = AlertCause(subject, severity, message, extent: extent)
+        self.hold = hold
+    }
+}
+
+/// Compares the present causes with the open alerts, and reports the differences that last.
+///
+/// A watch stores nothing for good. A new master begins all hold times again, and sends nothing twice because of that.
+package struct AlertWatch: Sendable {
+    /// An alert ends when its cause has been gone for this time.
+    package static let endHold = Duration.seconds(10)
+    /// An alert that comes back within this time after its end must then be gone for as long. So a flapping cause sends few messages.
+    package static let relapseHold = Duration.seconds(300)
+
+    /// The start of each difference between a finding and the list.
+    private var differing: [String: (instant: MonotonicInstant, time: PoolTime)] = [:]
+    /// The time since which the cause of an open alert has been gone.
+    private var missing: [String: MonotonicInstant] = [:]
+
+    package init() {}
+
+    /// Returns the report that is due, or nil. It is due again until the list has it.
+    ///
+    /// - Parameter alerts: the open and the ended alerts that this watch is responsible for.
+    package mutating func report(_ findings: [AlertFinding], beside alerts: [Alert], at now: MonotonicInstant, time: PoolTime)
+        -> AlertCommand?
+    {
+        let open = alerts.filter(\.isOpen).map(\.cause)
+        let listed = Dictionary(open.map { ($0.subject, $0) }) { first, _ in first }
+        let (wereDiffering, wereMissing) = (differing, missing)
+        (differing, missing) = ([:], [:])
+        var present: [AlertCause] = []
+        for finding in findings {
+            var cause = finding.cause
+            let known = listed[cause.subject]
+            guard let hold = finding.hold, known?.message != cause.message || known?.severity != cause.severity,
+                known != nil || open.count < Alert.mostOpen
+            else { continue }
+            let start = wereDiffering[cause.subject] ?? (now, time)
+            differing[cause.subject] = start
+            cause.since = start.time
+            if now - start.instant >= hold { present.append(cause) }
+        }
+        var gone: [String] = []
+        let found = Set(findings.map(\.cause.subject))
+        for cause in open where !found.contains(cause.subject) {
+            let start = wereMissing[cause.subject] ?? now
+            missing[cause.subject] = start
+            let isRelapse = alerts.contains { former in
+                former.cause.subject == cause.subject && former.endedAt.map { $0 + Self.relapseHold > cause.since } ?? false
+            }
+            if now - start >= (isRelapse ? Self.relapseHold : Self.endHold) { gone.append(cause.subject) }
+        }
+        guard !present.isEmpty || !gone.isEmpty else { return nil }
+        return .report(present: Array(present.prefix(Alert.mostInReport)), gone: Array(gone.prefix(Alert.mostInReport)))
+    }
+}

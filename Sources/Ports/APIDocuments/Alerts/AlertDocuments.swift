@@ -1,0 +1,173 @@
+import PoolModel
+
+package struct AlertDocument: APIObject {
+    package var id: UInt64
+    package var subject: String
+    package var severity: String
+    package var code: String
+    package var arguments: [String: JSONValue]?
+    package var message: String
+    package var remedy: RemedyDocument?
+    package var since: APITime
+    package var endedAt: APITime?
+    package var unsent: [String]
+
+    package static let schema = SchemaNotes(
+        "Alert", "A condition that needs an operator.",
+        [
+            Field("id", "The alert's number. 0 for the alert of a server that has lost the majority."),
+            Field("subject", "Names the cause, for example `server/3`. A subject has at most one open alert."),
+            Field(
+                "severity", .words(AlertSeverity.allCases.map(\.rawValue)),
+                "`critical` if machines are down or out of reach, or will be soon."),
+            Field("code", "The kind of the alert, as a stable word such as `alert-server-fenced`."),
+            Field("arguments", "The values in `message`, by name."),
+            Field("message", "The facts, in sentences."),
+            Field("remedy", "The advice. Absent if the alert is over."),
+            Field("since", .time, "The time at which the cause was first seen."),
+            Field("endedAt", .time, "The time at which the alert ended. Absent while it is open."),
+            Field(
+                "unsent", .words(AlertWay.allCases.map(\.rawValue)),
+                "The ways by which the newest change of the alert has not been sent yet."),
+        ])
+
+    package init(
+        id: UInt64, subject: String, severity: String, code: String, arguments: [String: JSONValue]? = nil, message: String,
+        remedy: RemedyDocument? = nil, since: APITime, endedAt: APITime? = nil, unsent: [String]
+    ) {
+        self.id = id
+        self.subject = subject
+        self.severity = severity
+        self.code = code
+        self.arguments = arguments
+        self.message = message
+        self.remedy = remedy
+        self.since = since
+        self.endedAt = endedAt
+        self.unsent = unsent
+    }
+}
+
+package struct AlertWayDocument: APIObject {
+    package var way: String
+    package var cause: String?
+    package var code: String?
+    package var remedy: RemedyDocument?
+
+    package static let schema = SchemaNotes(
+        "AlertWay", "One way of sending alerts, and the outcome of its last attempt.",
+        [
+            Field("way", .words(AlertWay.allCases.map(\.rawValue)), "The way."),
+            Field("cause", "The reason for the failure. Absent if all went well."),
+            Field("code", "The stable code of `cause`."),
+            Field("remedy", "The advice for `cause`."),
+        ])
+
+    package init(way: String, cause: String? = nil, code: String? = nil, remedy: RemedyDocument? = nil) {
+        self.way = way
+        self.cause = cause
+        self.code = code
+        self.remedy = remedy
+    }
+}
+
+package struct AlertListDocument: APIObject {
+    package var alerts: [AlertDocument]
+    package var ways: [AlertWayDocument]
+
+    package static let schema = SchemaNotes(
+        "AlertList", "The pool's alerts.",
+        [
+            Field("alerts", "The open alerts, the critical ones first, then the oldest first. Ended alerts follow, the newest first."),
+            Field("ways", "The ways that are switched on. Empty if the pool sends no alerts."),
+        ])
+
+    package init(alerts: [AlertDocument], ways: [AlertWayDocument]) {
+        self.alerts = alerts
+        self.ways = ways
+    }
+}
+
+package struct AlertTestDocument: APIObject {
+    package var server: String
+    package var ways: [AlertWayDocument]
+
+    package static let schema = SchemaNotes(
+        "AlertTest", "The outcome of a test.",
+        [
+            Field("server", "The server that has sent the messages."),
+            Field("ways", "The ways that were tried."),
+        ])
+
+    package init(server: String, ways: [AlertWayDocument]) {
+        self.server = server
+        self.ways = ways
+    }
+}
+
+package struct AlertSettingsDocument: APIObject {
+    package var mailTo: [String]
+    package var mailFrom: String?
+    package var mailServer: String?
+    package var mailUser: String?
+    package var hasWebhook: Bool
+    package var proxy: String?
+
+    package static let schema = SchemaNotes(
+        "AlertSettings", "Where the pool sends its alerts, without the secrets.",
+        [
+            Field("mailTo", "The recipients. Empty if the pool sends no mail."),
+            Field("mailFrom", "The sender. If it is absent, the pool uses `mailUser` if that is an address, or else the first recipient."),
+            Field("mailServer", "The URL of the mail server. If it is absent, the pool uses the sendmail of the sending server."),
+            Field("mailUser", "The user for the mail server. Absent if the pool does not log in."),
+            Field("hasWebhook", "Whether the pool sends alerts to a webhook."),
+            Field("proxy", "The HTTP proxy for the webhook. Absent if there is none."),
+        ])
+
+    package init(
+        mailTo: [String], mailFrom: String? = nil, mailServer: String? = nil, mailUser: String? = nil, hasWebhook: Bool,
+        proxy: String? = nil
+    ) {
+        self.mailTo = mailTo
+        self.mailFrom = mailFrom
+        self.mailServer = mailServer
+        self.mailUser = mailUser
+        self.hasWebhook = hasWebhook
+        self.proxy = proxy
+    }
+}
+
+package struct ChangeAlertSettingsRequest: APIObject {
+    package var mailTo: [String]?
+    package var mailFrom: String?
+    package var mailServer: String?
+    package var mailUser: String?
+    package var mailPassword: String?
+    package var webhook: String?
+    package var proxy: String?
+
+    package static let schema = SchemaNotes(
+        "ChangeAlertSettings", "A change of where the pool sends its alerts.",
+        [
+            Field("mailTo", count: 0...AlertSettings.mostRecipients, "All recipients. An empty list switches mail off."),
+            Field("mailFrom", "The sender's address."),
+            Field("mailServer", "`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`."),
+            Field("mailUser", "The user for the mail server. A login needs TLS and a valid certificate."),
+            Field("mailPassword", "The password of `mailUser`."),
+            Field("webhook", "The `https://` or `http://` URL that gets a POST with JSON."),
+            Field("proxy", "`http://HOST[:PORT]`, for the webhook."),
+        ])
+
+    package init(
+        mailTo: [String]? = nil, mailFrom: String? = nil, mailServer: String? = nil, mailUser: String? = nil, mailPassword: String? = nil,
+        webhook: String? = nil, proxy: String? = nil
+    ) {
+        self.mailTo = mailTo
+        self.mailFrom = mailFrom
+        self.mailServer = mailServer
+        self.mailUser = mailUser
+        self.mailPassword = mailPassword
+        self.webhook = webhook
+        self.proxy = proxy
+    }
+}

@@ -1,0 +1,209 @@
+import AgentCore
+package import AgentPorts
+import APIDocuments
+import FoundationEssentials
+package import Logging
+import PoolMessages
+package import PoolModel
+import PoolStateMachine
+package import ServerEnvironment
+
+/// Opens, ends and sends the pool's alerts while this server is the master, and its own alert while there is none.
+///
+/// It reads copies of the state and proposes commands, as a client does. Nothing of it runs on the agent's event loop.
+package actor AlertDuty: AlertPort {
+    /// The ends of the certificates that this server uses now.
+    package typealias CertificateEnds = @Sendable () -> (server: PoolTime, authority: PoolTime)
+
+    /// The state, as far as a delivery needs it.
+    private struct Desk: Sendable {
+        let table: AlertTable
+        let pool: String
+        let server: String
+        let isMaster: Bool
+    }
+
+    /// The deliveries by one way.
+    private struct Line {
+        /// The settings to which the other values belong.
+        var values: [String] = []
+        var pause = Duration.zero
+        var retry = MonotonicInstant.zero
+        /// A delivery that the log does not have yet. Only this report is repeated, not the message.
+        var unreported: AlertCommand?
+    }
+
+    private static let pause = Duration.seconds(1)
+    private static let roomInterval = Duration.seconds(15)
+    /// A state of this age shows that the master, if there is one, has no majority.
+    private static let mostAge = Duration.seconds(10)
+    private static let sendTimeout = Duration.seconds(30)
+    /// Clients wait 15 seconds for an answer.
+    private static let testTimeout = Duration.seconds(8)
+    static let retries = Duration.seconds(5)...Duration.seconds(300)
+
+    private let server: ServerID
+    private let pool: any PoolGateway
+    private let clock: any ClockPort
+    private let directory: DataDirectory
+    private let certificates: CertificateEnds
+    private let courier: AlertCourier
+    private let log: Logger
+    /// Tests have their own threads, so that they cannot delay an alert.
+    private let threads = CallThreads(name: "ovm.alerts", most: 4, mostWaiting: 2)
+    private let testThreads = CallThreads(name: "ovm.alerts", most: 4, mostWaiting: 2)
+
+    private var watch = AlertWatch()
+    private var room: (lack: Message?, checked: MonotonicInstant)?
+    private var lostMajority: LostMajority
+    private var lines: [AlertWay: Line] = [:]
+
+    package init(
+        on server: ServerID, pool: any PoolGateway, clock: any ClockPort, directory: DataDirectory, courier: AlertCourier = AlertCourier(),
+        log: Logger, certificates: @escaping CertificateEnds
+    ) {
+        (self.server, self.pool, self.clock, self.directory) = (server, pool, clock, directory)
+        (self.courier, self.log, self.certificates) = (courier, log, certificates)
+        do {
+            let bytes = try directory.read(Self.file(in: directory), limit: 4_096)
+            lostMajority = LostMajority(try APIJSON.decode([LostMajority.Record].self, from: Data(bytes)).first)
+        } catch {
+            // Without the file, the alert is sent once more at worst.
+            lostMajority = LostMajority(nil)
+        }
+    }
+
+    /// Works until the task is cancelled. Each way has its own task, so a mail server that hangs delays no webhook.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await Self.repeating(rest: 20) { await self.review() } }
+            for way in AlertWay.allCases { group.addTask { await Self.repeating(rest: 0) { await self.deliver(by: way) } } }
+        }
+    }
+
+    /// - Parameter rest: the pause is at least so many times as long as the work, up to 5 seconds. That spares the processors of a large pool.
+    private static func repeating(rest: Int, _ work: () async -> Void) async {
+        var worked = Duration.zero
+        while true {
+            do { try await Task.sleep(for: max(pause, min(worked * rest, .seconds(5)))) } catch { return }
+            worked = await ContinuousClock().measure(work)
+        }
+    }
+
+    // MARK: Opening and ending
+
+    /// Compares the causes with the list once.
+    func review() async {
+        let (server, now, ends) = (server, clock.now(), certificates())
+        let recent = room.flatMap { now.monotonic - $0.checked < Self.roomInterval ? $0 : nil }
+        let read = await pool.read(.stale) { state, context in
+            let (causes, isMaster) = (AlertCauses(state, at: now.wall), context.mastership.isMaster)
+            let room = isMaster ? recent ?? (state.roomForOneFailure().message, now.monotonic) : nil
+            let findings =
+                causes.of(server, certificateEnd: ends.server)
+                + (isMaster ? causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) : [])
+            return (
+                findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
+                ways: state.alerts.settings.ways,
+                mayReport: state.refusal(ofFormat: PoolCommand.alerts(.report(present: [], gone: [])).minimumFormat) == nil
+            )
+        }
+        guard case .value(let seen, let context) = read, !context.isStopping else { return }
+        room = seen.room
+        let hasMaster = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
+        changeOwnAlert { $0.follow(hasMaster: hasMaster, ways: seen.ways, at: now) }
+        let report = watch.report(seen.findings, beside: seen.alerts, at: now.monotonic, time: now.wall)
+        guard hasMaster, seen.mayReport, let report, await propose(report), case .report(let present, _) = report else { return }
+        for cause in present where !seen.alerts.contains(where: { $0.isOpen && $0.cause.subject == cause.subject }) {
+            log.warning("\(AlertLetter.line(cause.message.words, bytes: 2_000))")
+        }
+    }
+
+    private func propose(_ command: AlertCommand) async -> Bool {
+        let written = await pool.write(.alerts(command), principal: .server(server), reason: "", idempotency: nil, expected: nil)
+        if case .outcome(.done, _) = written.answer { return true }
+        return false
+    }
+
+    private static func file(in directory: DataDirectory) -> String { "\(directory.path)/lost-majority.json" }
+
+    private func changeOwnAlert(_ change: (inout LostMajority) -> Void) {
+        let former = lostMajority.record
+        change(&lostMajority)
+        guard lostMajority.record != former else { return }
+        do {
+            try directory.write(try APIJSON.bytes(of: [lostMajority.record].compactMap(\.self)), to: Self.file(in: directory))
+        } catch {
+            log.warning("The agent cannot write \(Self.file(in: directory)). After a restart it may repeat its alert about the majority.")
+        }
+    }
+
+    // MARK: Sending
+
+    private func desk() async -> Desk? {
+        let read = await pool.read(.stale) { [server] state, context in
+            Desk(
+                table: state.alerts, pool: state.pool?.name ?? "", server: state.servers[server]?.name.text ?? server.description,
+                isMaster: context.mastership.isMaster)
+        }
+        guard case .value(let desk, _) = read else { return nil }
+        return desk
+    }
+
+    /// Sends one letter by this way, if one is due. The log learns of a delivery only afterwards, so a new master may repeat it.
+    func deliver(by way: AlertWay) async {
+        guard let desk = await desk() else { return }
+        let settings = desk.table.settings
+        // Only this task uses the line of its way.
+        var line = lines[way].flatMap { $0.values == settings.values(of: way) ? $0 : nil } ?? Line(values: settings.values(of: way))
+        defer { lines[way] = line }
+        if desk.isMaster, let report = line.unreported {
+            if await propose(report) { line.unreported = nil }
+            return
+        }
+        line.unreported = nil
+        let own = lostMajority.alert(of: desk.server, ways: settings.ways).flatMap { $0.unsent.contains(way) ? $0 : nil }
+        let waiting = (own.map { [$0] } ?? []) + (desk.isMaster ? desk.table.unsent(by: way) : [])
+        guard !waiting.isEmpty, clock.now().monotonic >= line.retry else { return }
+        let letter = AlertLetter(pool: desk.pool, server: desk.server, fitting: waiting)
+        let delivery = await courier.send(letter, by: way, settings, at: clock.now().wall, within: Self.sendTimeout, on: threads)
+        guard !Task.isCancelled else { return }
+        if let failure = delivery.failure, line.pause == .zero { log.error("\(failure.words)") }
+        line.pause = delivery.isSent ? .zero : min(max(line.pause * 2, Self.retries.lowerBound), Self.retries.upperBound)
+        line.retry = clock.now().monotonic + line.pause
+        if delivery.isSent, let own { changeOwnAlert { $0.noteSent(own, by: way) } }
+        let through = delivery.isSent ? letter.alerts.last?.revision ?? 0 : 0
+        guard desk.isMaster, through > 0 || delivery.failure != desk.table.failures[way] else { return }
+        let report = AlertCommand.delivered(way, through: through, failure: delivery.failure)
+        if await !propose(report) { line.unreported = report }
+    }
+
+    // MARK: The query port
+
+    package func test() async -> [(way: AlertWay, failure: Message?)] {
+        guard let desk = await desk() else { return [] }
+        let (letter, settings, time) = (
+            AlertLetter(pool: desk.pool, server: desk.server, fitting: []), desk.table.settings, clock.now().wall
+        )
+        var results: [AlertWay: AlertDelivery] = [:]
+        await withTaskGroup(of: (AlertWay, AlertDelivery).self) { group in
+            for way in settings.ways {
+                group.addTask { [courier, testThreads] in
+                    (way, await courier.send(letter, by: way, settings, at: time, within: Self.testTimeout, on: testThreads))
+                }
+            }
+            for await (way, delivery) in group { results[way] = delivery }
+        }
+        // An operator has just repaired the way, so the waiting alerts need not wait for the end of a long pause.
+        for (way, delivery) in results where delivery.isSent { lines[way]?.retry = .zero }
+        for (way, delivery) in results where delivery.failure == nil && desk.isMaster && desk.table.failures[way] != nil {
+            _ = await propose(.delivered(way, through: 0, failure: nil))
+        }
+        return settings.ways.map { ($0, results[$0]?.failure) }
+    }
+
+    package func ownAlert() async -> Alert? {
+        guard lostMajority.record != nil, let desk = await desk() else { return nil }
+        return lostMajority.alert(of: desk.server, ways: desk.table.settings.ways)
+    }
+}

@@ -1,0 +1,186 @@
+// The pool's alerts, and where it sends them.
+import { html, useState } from "../base/preact.js";
+import { get, request } from "../base/api.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, withRemedy } from "../base/words.js";
+import { Button, Card, Empty, Facts, Heading, ProblemBox, Time, useReading } from "../components/basics.js";
+import { Field, FormDialog } from "../components/dialog.js";
+import { Status } from "../components/icon.js";
+import { RemedyButton } from "../components/remedy.js";
+
+/** @type {Record<string, Look>} */
+const LOOKS = {
+  critical: { word: "Critical", symbol: "error", tone: "bad" },
+  warning: { word: "Warning", symbol: "error", tone: "warn" },
+  over: { word: "Over", symbol: "done", tone: "quiet" },
+  failed: { word: "Failed", symbol: "error", tone: "bad" },
+  sent: { word: "Sent", symbol: "done", tone: "good" },
+};
+const WAYS = { mail: "Mail", webhook: "Webhook" };
+
+/** @param {{ alerts: API.Alert[] }} props */
+const AlertList = ({ alerts }) => html`
+  <ul class="devices alerts">
+    ${alerts.map((alert) => html`
+      <li key=${alert.id}>
+        <${Status} status=${LOOKS[alert.endedAt ? "over" : alert.severity]} />
+        <div>
+          <b>${alert.message}</b>
+          ${alert.remedy?.text && html`<span>${alert.remedy.text}</span>`}
+          <span>
+            ${alert.endedAt ? html`From <${Time} at=${alert.since} /> to <${Time} at=${alert.endedAt} />` : html`Since <${Time} at=${alert.since} />`}
+            ${alert.unsent.length > 0 && ` · not yet sent by ${alert.unsent.join(" and ")}`}
+          </span>
+        </div>
+        <${RemedyButton} remedy=${alert.remedy} />
+      </li>
+    `)}
+  </ul>
+`;
+
+/** @param {{ ways: API.AlertWay[], server?: string }} props */
+const WayList = ({ ways, server }) => html`
+  <ul class="devices alerts" role="status">
+    ${ways.map((way) => html`
+      <li key=${way.way}>
+        <${Status} status=${LOOKS[way.cause ? "failed" : "sent"]} />
+        <div>
+          <b>${WAYS[way.way]}</b>
+          <span>${way.cause ? withRemedy(way.cause, way.remedy) : `Server ${server} has sent a test message.`}</span>
+        </div>
+      </li>
+    `)}
+  </ul>
+`;
+
+/** @param {{ settings: API.AlertSettings, onClose: () => void }} props */
+function DeliveryDialog({ settings, onClose }) {
+  const [isPosting, setIsPosting] = useState(settings.hasWebhook);
+  // The pool never shows a secret, so an empty field keeps the stored one.
+  const submit = (/** @type {Form} */ form) =>
+    request("PATCH", "/alerts/settings", {
+      body: {
+        mailTo: form.get("to").split(/[\s,]+/).filter(Boolean),
+        mailFrom: form.get("from").trim(),
+        mailServer: form.get("server").trim(),
+        mailUser: form.get("user").trim(),
+        mailPassword: form.get("password") || undefined,
+        webhook: isPosting ? form.get("webhook").trim() || undefined : "",
+        proxy: isPosting ? form.get("proxy").trim() : undefined,
+      },
+    });
+  return html`
+    <${FormDialog} title="Delivery of alerts" action="Save" onClose=${onClose} onSubmit=${submit}>
+      <${Field} label="Recipients" name="to" value=${settings.mailTo.join(", ")} data-focus help="Leave it empty to send no mail." />
+      <${Field} label="Sender" name="from" value=${settings.mailFrom} help="Optional. By default the user, or the first recipient." />
+      <${Field}
+        label="Mail server"
+        name="server"
+        value=${settings.mailServer}
+        help="Such as smtp://mail.example.org:587 or smtps://mail.example.org. Leave it empty to use the sendmail of each server."
+      />
+      <${Field} label="User" name="user" value=${settings.mailUser} autocomplete="off" help="Leave it empty to send without a login." />
+      <${Field}
+        label="Password"
+        name="password"
+        type="password"
+        autocomplete="new-password"
+        help=${settings.mailUser && "Leave it empty to keep the stored password."}
+      />
+      <${Field}
+        label="Webhook"
+        value=${isPosting ? "On" : "Off"}
+        options=${["Off", "On"]}
+        onChange=${(/** @type {On<Event, HTMLSelectElement>} */ event) => setIsPosting(event.target.value === "On")}
+      />
+      ${isPosting && html`
+        <${Field}
+          label="URL of the webhook"
+          name="webhook"
+          type="password"
+          autocomplete="new-password"
+          required=${!settings.hasWebhook}
+          help=${settings.hasWebhook ? "Leave it empty to keep the stored URL." : "It gets JSON with a text, as Slack and Mattermost want it."}
+        />
+        <${Field} label="Proxy" name="proxy" value=${settings.proxy} help="Optional, such as http://proxy.example.org:3128." />
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ ways: API.AlertWay[], view: PoolView }} props */
+function DeliveryCard({ ways, view }) {
+  const isAdministrator = mayAct(useSession(), "administrator");
+  const [isChanging, setIsChanging] = useState(false);
+  const [test, setTest] = useState(/** @type {{ isBusy?: boolean, result?: API.AlertTest, problem?: Problem }} */ ({}));
+  const { value: settings } = useReading(
+    async (signal) => (isAdministrator ? get("/alerts/settings", { consistency: "stale" }, signal) : undefined),
+    "alert settings",
+    view.index,
+  );
+  const tryWays = () => {
+    setTest({ isBusy: true });
+    request("POST", "/alerts/test").then((result) => setTest({ result }), (problem) => setTest({ problem }));
+  };
+  const change = () => {
+    setTest({});
+    setIsChanging(true);
+  };
+  return html`
+    <${Card}
+      title="Delivery"
+      actions=${
+        settings && html`
+          ${ways.length > 0 && html`<${Button} kind="small" disabled=${test.isBusy} onClick=${tryWays}>${test.isBusy ? "Sending …" : "Send a test"}<//>`}
+          ${!view.blockedReason && html`<${Button} kind="small" onClick=${change}>Change<//>`}
+        `
+      }>
+      <${ProblemBox} problem=${test.problem} />
+      <p>
+        ${ways.length ? `The pool sends alerts by ${ways.map(({ way }) => way).join(" and ")}.` : "The pool sends its alerts nowhere. An administrator can change that."}
+      </p>
+      ${settings && html`
+        <${Facts}
+          facts=${[
+            ["Recipients", settings.mailTo.join(", ")],
+            ["Sender", settings.mailFrom],
+            ["Mail server", settings.mailServer ?? (settings.mailTo.length ? "The sendmail of the sending server" : "")],
+            ["User", settings.mailUser],
+            ["Proxy", settings.proxy],
+          ]}
+        />
+      `}
+      <${WayList} ways=${test.result?.ways ?? ways.filter((way) => way.cause)} server=${test.result?.server} />
+      ${isChanging && html`<${DeliveryDialog} settings=${settings} onClose=${() => setIsChanging(false)} />`}
+    <//>
+  `;
+}
+
+export function AlertsScreen() {
+  const view = usePool();
+  const maySee = useSession().account.seesWholePool;
+  // The alert of a server without a master changes no index. The age of the state grows then.
+  const version = view.master ? view.index : `old ${Math.floor((view.age ?? Date.now()) / 5000)}`;
+  const { value, problem } = useReading(
+    async (signal) => (maySee ? get("/alerts", { consistency: "stale", all: "true" }, signal) : undefined),
+    "alerts",
+    version,
+  );
+  const open = value?.alerts.filter((alert) => !alert.endedAt) ?? [];
+  const ended = value?.alerts.filter((alert) => alert.endedAt) ?? [];
+  return html`
+    <${Heading} title="Alerts" note=${value && count(open.length, "open alert")} />
+    <${ProblemBox} problem=${problem} />
+    ${!maySee && html`<${Empty} icon="lock" title="Not for this account">Alerts are about the whole pool, and you see only a part of it.<//>`}
+    ${value && html`
+      <div class="flow">
+        <${Card} title="Open" kind=${open.length ? "attention" : ""}>
+          ${open.length ? html`<${AlertList} alerts=${open} />` : html`<p>The pool has no open alerts.</p>`}
+        <//>
+        <${DeliveryCard} ways=${value.ways} view=${view} />
+        ${ended.length > 0 && html`<${Card} title="Over"><${AlertList} alerts=${ended} /><//>`}
+      </div>
+    `}
+  `;
+}

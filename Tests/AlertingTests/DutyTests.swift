@@ -1,0 +1,110 @@
+import Foundation
+import PoolModel
+import PoolStateMachine
+import Synchronization
+import Testing
+
+@testable import Alerting
+
+@Suite("The master sends alerts", .serialized)
+struct DutyTests {
+    @Test("a lost server is sent once by each way, and once more when it is back, also across a new master")
+    func sendsBeginAndEnd() async throws {
+        let scene = try AlertScene()
+        scene.useBothWays()
+        scene.reachBeta(false)
+
+        await scene.pass(19, scene.duty())
+        let early = try scene.received()
+        await scene.pass(60, scene.duty())
+        await scene.pass(60, scene.duty())
+        let opened = try scene.received()
+        scene.reachBeta(true)
+        await scene.pass(60, scene.duty())
+        let ended = try scene.received()
+
+        #expect(early.isEmpty)
+        #expect(opened.map(\.way) == ["mail", "webhook"] && ended.map(\.way) == ["mail", "webhook"])
+        #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("OVER") == true)
+        #expect(opened.allSatisfy { $0.text.contains("ovm server declare-dead beta") })
+        #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["over alert-server-unreachable"])
+        #expect(scene.table.all.map(\.unsent) == [[]])
+    }
+
+    @Test("a failed way is visible, is reported by the other way, and catches up")
+    func retries() async throws {
+        let scene = try AlertScene()
+        let duty = scene.duty()
+        scene.useBothWays()
+        try Data().write(to: URL(filePath: "\(scene.folder)/broken"))
+        scene.reachBeta(false)
+
+        await scene.pass(100, duty)
+        let (failures, mails) = (scene.table.failures, try scene.received())
+        try FileManager.default.removeItem(atPath: "\(scene.folder)/broken")
+        await scene.pass(30, duty)
+        let duringPause = try scene.received()
+        await scene.pass(300, duty)
+
+        #expect(failures == [.webhook: .alertSendRefused(server: "alpha", way: AlertWay.webhook, detail: "HTTP status 500")])
+        #expect(mails.map(\.way) == ["mail", "mail"] && duringPause.isEmpty)
+        #expect(
+            try scene.received().compactMap(\.alerts) == [
+                ["open alert-server-unreachable", "open alert-delivery-fails"], ["over alert-delivery-fails"],
+            ])
+        #expect(scene.table.failures.isEmpty)
+    }
+
+    @Test("a delivery that has not reached the log is repeated by a new master only")
+    func deliversAtLeastOnce() async throws {
+        let scene = try AlertScene()
+        let duty = scene.duty()
+        scene.reachBeta(false)
+        await scene.pass(30, duty)
+        scene.useBothWays()
+
+        scene.facts.withLock { $0.losesWrites = true }
+        await scene.pass(10, duty)
+        let first = try scene.received()
+        scene.facts.withLock { $0.losesWrites = false }
+        await scene.pass(10, scene.duty())
+
+        #expect(first.count == 2)
+        #expect(try scene.received().count == 2)
+    }
+
+    @Test("a server without a majority sends one alert and its end, however often its agent restarts")
+    func sendsOwnAlert() async throws {
+        let scene = try AlertScene()
+        scene.useBothWays()
+        scene.facts.withLock { $0.hasMaster = false }
+
+        await scene.pass(15, scene.duty())
+        let early = try scene.received()
+        for _ in 0..<3 { await scene.pass(60, scene.duty()) }
+        let (opened, own) = (try scene.received(), await scene.duty().ownAlert())
+        scene.facts.withLock { $0.hasMaster = true }
+        for _ in 0..<3 { await scene.pass(60, scene.duty()) }
+
+        #expect(early.isEmpty && own?.cause.message == .alertNoMaster(server: "alpha"))
+        #expect(opened.map(\.alerts) == [nil, ["open alert-no-master"]])
+        #expect(try scene.received().map(\.alerts) == [nil, ["over alert-no-master"]])
+        #expect(await scene.duty().ownAlert() == nil)
+    }
+
+    @Test("many large alerts with hostile texts all arrive, and add no header")
+    func survivesHostileTexts() async throws {
+        let scene = try AlertScene()
+        scene.useBothWays()
+        let text = "x\r\nBcc: thief@example.org\r\n.\r\n<!channel> \u{e4}\u{2028}" + String(repeating: "\"", count: 2_000)
+        let causes = (0..<25).map { AlertCause("hostile/\($0)", .critical, .foreign(text)) }
+        scene.apply(.alerts(.report(present: causes, gone: [])), by: .server(AlertScene.alpha))
+
+        await scene.pass(8, scene.duty())
+        let received = try scene.received()
+
+        #expect(received.compactMap(\.alerts).joined().count == 25 && received.count < 12)
+        for mail in received where mail.way == "mail" { #expect(mail.headers?.count == 9 && mail.to == ["ops@example.org"]) }
+        for post in received where post.way == "webhook" { #expect(!post.text.contains("<")) }
+    }
+}

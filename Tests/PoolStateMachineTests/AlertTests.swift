@@ -1,0 +1,227 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+/// Three servers with leases, and a master that watches for alerts.
+private struct WatchedPool {
+    var storage: StorageScene
+    var watch = AlertWatch()
+    var lackOfRoom: Message?
+    var certificateEnd = PoolTime(milliseconds: 1 << 50)
+
+    var scene: PoolScene {
+        get { storage.scene }
+        set { storage.scene = newValue }
+    }
+    var open: [Message] { scene.state.alerts.open.map(\.cause.message) }
+    var codes: [String] { open.map(\.code) }
+    /// Each revision is a message to people.
+    var messages: UInt64 { scene.state.alerts.revision }
+
+    init() throws {
+        var pool = try PoolScene(servers: 3)
+        let servers = pool.state.activeServers.map(\.id)
+        for server in servers { pool.open(server, format: 3) }
+        pool.apply(.raiseFormat(version: 3), by: .master(PoolScene.one))
+        storage = try StorageScene(in: pool)
+        for _ in 0..<2 {
+            for server in servers {
+                report(
+                    .holder(HolderReport(state: .ready, seesSlots: true, asOf: scene.state.appliedIndex)), of: server, by: .server(server))
+            }
+        }
+        try #require(scene.state.leaseTerms?.slots != nil)
+    }
+
+    mutating func report(_ report: LeaseReport, of server: ServerID, by principal: Principal = .master(PoolScene.one)) {
+        let outcome = scene.apply(.lease(server: server, session: scene.state.servers[server]?.session ?? .none, report), by: principal)
+        #expect(outcome == .done(.none))
+    }
+
+    mutating func use(percent: Int) {
+        for server in scene.state.activeServers { storage.see(by: server.id, free: 100_000 - percent * 1_000) }
+    }
+
+    mutating func pass(_ seconds: Int, step: Int = 1) {
+        for _ in 0..<seconds / step {
+            scene.clock += 1_000 * Int64(step)
+            let time = PoolTime(milliseconds: scene.clock)
+            let causes = AlertCauses(scene.state, at: time)
+            let findings =
+                causes.ofPool(lackOfRoom: lackOfRoom, authorityEnd: certificateEnd)
+                + causes.of(PoolScene.one, certificateEnd: certificateEnd)
+            let alerts = causes.alerts(watchedBy: PoolScene.one, isMaster: true)
+            guard let report = watch.report(findings, beside: alerts, at: .zero + .milliseconds(scene.clock), time: time) else { continue }
+            #expect(scene.apply(.alerts(report), by: .server(PoolScene.one)) == .done(.none))
+        }
+    }
+}
+
+@Suite("Alerts")
+struct AlertTests {
+    @Test("a dead server is one alert and one message, although it also takes its lease and the room")
+    func hasOneAlertForDeadServer() throws {
+        var pool = try WatchedPool()
+        let start = pool.scene.clock
+
+        pool.scene.reach(PoolScene.two, false)
+        pool.report(.renewal(.none), of: PoolScene.two)
+        pool.lackOfRoom = .foreign("no room")
+        pool.pass(12)
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.pass(120)
+
+        #expect(pool.open == [.alertServerFenced(server: "beta", cause: "lease-ended", machines: 0)] && pool.messages == 1)
+        #expect(try #require(pool.scene.state.alerts.open.first).cause.since.milliseconds - start < 2_000)
+    }
+
+    @Test("an alert keeps its number when its kind changes")
+    func changesKind() throws {
+        var pool = try WatchedPool()
+        pool.scene.reach(PoolScene.two, false)
+        pool.report(.renewal(.storage), of: PoolScene.two)
+        pool.pass(30)
+        let before = pool.open
+
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.pass(1)
+
+        #expect(before == [.alertAgentDown(server: "beta")] && pool.codes == [Message.alertServerFenced.code])
+        #expect(pool.scene.state.alerts.all.map(\.id) == [1] && pool.messages == 2)
+    }
+
+    @Test("a flapping server sends three messages, and a short fault none")
+    func doesNotFlap() throws {
+        var pool = try WatchedPool()
+        func flap(down: Int) {
+            for _ in 0..<6 {
+                pool.scene.reach(PoolScene.two, false)
+                pool.pass(down, step: 5)
+                pool.scene.reach(PoolScene.two, true)
+                pool.pass(30, step: 5)
+            }
+        }
+
+        flap(down: 15)
+        let short = pool.messages
+        flap(down: 30)
+        let long = pool.messages
+        pool.pass(300, step: 10)
+
+        #expect(short == 0 && long == 3 && pool.open.isEmpty)
+    }
+
+    @Test("a server in maintenance may be away for half an hour")
+    func waitsForMaintenance() throws {
+        var pool = try WatchedPool()
+        pool.scene.apply(.maintenance(server: PoolScene.two, isOn: true))
+        pool.scene.reach(PoolScene.two, false)
+
+        pool.pass(1_740, step: 60)
+        let early = pool.open
+        pool.pass(180, step: 60)
+
+        #expect(early.isEmpty && pool.open == [.alertServerUnreachable(server: "beta")])
+    }
+
+    @Test("leases without the storage are one alert, which is sent again only when it grows")
+    func groupsLeases() throws {
+        var pool = try WatchedPool()
+
+        for (server, renewal) in [(2, LeaseRenewal.master), (3, .master), (3, .both), (3, .master)] {
+            pool.report(.renewal(renewal), of: ServerID(UInt64(server)))
+            pool.pass(30, step: 5)
+        }
+
+        #expect(pool.open == [.alertLeaseWithoutStorage(count: 2, servers: ["beta", "gamma"], rest: 0)] && pool.messages == 2)
+    }
+
+    @Test("protected machines that cannot start again are one alert with the reason")
+    func reportsMachines() throws {
+        var pool = try WatchedPool()
+        for name in ["db", "web"] { _ = try pool.scene.runMachine(name, on: PoolScene.two) }
+
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.pass(30, step: 5)
+
+        #expect(pool.codes == [Message.alertServerFenced.code, Message.alertMachinesDown.code])
+        #expect(pool.open.last?.includes(.alertMachinesDown(count: 2, vms: ["db", "web"])) == true && pool.open.last?["reason"] != nil)
+    }
+
+    @Test("the alerts of a repository end at a lower level than they begin")
+    func followsRepository() throws {
+        var pool = try WatchedPool()
+        let (near, full) = ([Message.alertRepositoryNearlyFull.code], [Message.alertRepositoryFull.code])
+
+        for (percent, codes) in [(89, []), (90, near), (88, near), (99, full), (97, full), (95, near), (86, [])] {
+            pool.use(percent: percent)
+            pool.pass(80, step: 10)
+            #expect(pool.codes == codes, "\(percent)")
+        }
+    }
+
+    @Test("certificates, the room and a failed rolling restart have their alerts")
+    func findsOtherCauses() throws {
+        var pool = try WatchedPool()
+        let end = PoolTime(milliseconds: pool.scene.clock) + .seconds(3 * 86_400)
+        pool.scene.apply(.setCertificate(WebCertificate(chain: [1], privateKey: [1], names: ["a"], expiresAt: end)))
+        (pool.certificateEnd, pool.lackOfRoom) = (end, .foreign("no room"))
+        pool.pass(150, step: 10)
+        let task = try pool.scene.task(
+            pool.scene.apply(.maintain(.rebootPool(PoolReboot(servers: [], mayShutDown: true, timeoutSeconds: 60)))))
+        pool.scene.apply(.maintain(.giveUp(task, step: 0, cause: .foreign("late"))), by: .master(PoolScene.one))
+        pool.pass(1)
+
+        #expect(
+            pool.open.prefix(4) == [
+                .alertWebCertificateEnds(days: 3), .alertNoRoom(reason: Message.foreign("no room")), .alertAuthorityEnds(days: 3),
+                .alertServerCertificateEnds(server: "alpha", days: 3),
+            ])
+        #expect(pool.codes.last == Message.alertRebootFailed.code)
+    }
+
+    @Test("the list is bounded")
+    func isBounded() throws {
+        var scene = try PoolScene()
+        let causes = (0..<Alert.mostOpen + 5).map { AlertCause("\($0)", .warning, .foreign("x")) }
+
+        scene.apply(.alerts(.report(present: causes, gone: [])), by: .server(PoolScene.one))
+        let open = scene.state.alerts.all.count
+        scene.apply(.alerts(.report(present: [], gone: causes.map(\.subject))), by: .server(PoolScene.one))
+
+        #expect(open == Alert.mostOpen && scene.state.alerts.all.count == Alert.mostEnded && scene.state.inconsistency == nil)
+    }
+
+    @Test("a delivery counts only for the revisions that it carried, and no operator reports one")
+    func tracksDeliveries() throws {
+        var scene = try PoolScene()
+        scene.apply(.alerts(.configure(AlertSettingsChange(mailTo: ["a@b"]))))
+        scene.apply(.alerts(.report(present: [AlertCause("a", .warning, .foreign("x"))], gone: [])), by: .server(PoolScene.one))
+        scene.apply(.alerts(.report(present: [], gone: ["a"])), by: .server(PoolScene.one))
+
+        scene.apply(.alerts(.delivered(.mail, through: 1, failure: nil)), by: .server(PoolScene.one))
+        let forged = scene.apply(.alerts(.delivered(.mail, through: 2, failure: nil)))
+
+        #expect(forged != .done(.none) && scene.state.alerts.unsent(by: .mail).map(\.isOpen) == [false])
+    }
+
+    @Test(
+        "settings that could add a header or an option are refused, and the password follows no other server",
+        arguments: [
+            AlertSettingsChange(mailTo: ["a@b\r\nBcc: c@d"]), AlertSettingsChange(mailTo: ["-oQ@b"]), AlertSettingsChange(mailTo: ["ops"]),
+            AlertSettingsChange(mailFrom: "A <a@b>"), AlertSettingsChange(mailServer: "file:///etc/shadow", mailPassword: "p"),
+            AlertSettingsChange(mailServer: "smtp://u:p@host", mailPassword: "p"),
+            AlertSettingsChange(mailServer: "smtp://host:99999", mailPassword: "p"), AlertSettingsChange(mailServer: "smtp://other"),
+            AlertSettingsChange(mailUser: "other"), AlertSettingsChange(mailPassword: "p\"\nurl = \"file:///"),
+            AlertSettingsChange(webhook: "gopher://host/"), AlertSettingsChange(webhook: "https://host/\noutput = /etc/passwd"),
+            AlertSettingsChange(webhook: "https:///path"), AlertSettingsChange(proxy: "socks5://host"),
+        ])
+    func refusesSettings(change: AlertSettingsChange) throws {
+        let settings = try AlertSettings().applying(
+            AlertSettingsChange(
+                mailTo: ["a@b"], mailServer: "smtp://[::1]:25", mailUser: "u", mailPassword: "secret", webhook: "http://u:p@h/secret"))
+
+        #expect(throws: Refused.self) { try settings.applying(change) }
+        #expect(!"\(settings) \(String(reflecting: PoolCommand.alerts(.configure(AlertSettingsChange(to: settings)))))".contains("secret"))
+    }
+}

@@ -1,0 +1,34 @@
+import AgentCore
+import PoolModel
+import PoolStateMachine
+import RaftCore
+import Testing
+import WireFormat
+
+@Suite("Alerts in entries and snapshots")
+struct AlertRoundTripTests {
+    @Test("each command and the whole table come back as they were")
+    func roundTrips() throws {
+        var state = try WireRoundTripTests.busyState()
+        let causes = ["a", "b"].map { AlertCause($0, .critical, .alertAgentDown(server: $0), extent: 2, since: PoolTime(milliseconds: 7)) }
+        let change = AlertSettingsChange(
+            mailTo: ["a@b"], mailFrom: "c@d", mailServer: "smtp://m", mailUser: "u", mailPassword: "p", webhook: "http://w",
+            proxy: "http://p")
+        let commands: [AlertCommand] = [
+            .configure(AlertSettingsChange(mailTo: [], webhook: "")), .configure(change), .report(present: causes, gone: []),
+            .report(present: [], gone: ["a"]), .delivered(.mail, through: 2, failure: nil),
+            .delivered(.webhook, through: 0, failure: .foreign("down")),
+        ]
+
+        for command in commands {
+            let principal: Principal = if case .configure = command { .root(ServerID(1)) } else { .server(ServerID(1)) }
+            let entry = PoolEntry(command: .alerts(command), principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
+            let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
+        }
+
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).alerts == state.alerts)
+        #expect(state.alerts.all.count == 2)
+    }
+}
