@@ -8,7 +8,10 @@ import { Check, Field, FormDialog } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
 import { PROTECTION_CHOICES, protectionNote } from "../components/protection.js";
 
-/** A pool with an older data format refuses the field, so it is sent only with a change. @param {API.Machine} machine @param {Form} form */
+/**
+ * A pool with an older data format refuses the field, so it is sent only with a change.
+ * @param {API.Machine} machine @param {Form} form
+ */
 function changedWish(machine, form) {
   const wish = /** @type {API.ChangeMachine["protect"]} */ (form.get("protect"));
   return wish === machine.protection?.setting ? undefined : wish;

@@ -49,6 +49,15 @@ struct ProtectionRouteTests {
         #expect(after.protection?.status == "unprotected" && after.protection?.remedy?.action == "vm-set")
     }
 
+    @Test("the stream of the web UI has the protection of the pool")
+    func streams() async throws {
+        let pool = try await Self.protectedPool().send("GET", "/v1/pool").document(PoolDocument.self)
+
+        let text = String(decoding: try APIJSON.bytes(of: LivePoolDocument(pool)), as: UTF8.self)
+
+        #expect(text.contains("unprotectedMachines"))
+    }
+
     @Test("only managers fence a server, and its status then follows the master's reports")
     func fences() async throws {
         let scene = try await Self.protectedPool()

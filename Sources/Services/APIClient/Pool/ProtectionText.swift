@@ -9,10 +9,10 @@ package enum ProtectionText {
     }
 
     static func line(of protection: MachineProtectionDocument) -> String {
-        let reason = protection.reason?.followed(by: protection.remedy)
+        let reason = protection.setting == "off" ? nil : protection.reason?.followed(by: protection.remedy)
         let state =
             switch protection.status {
-            case "not-running": reason == nil ? "protected when it runs" : "unprotected"
+            case "not-running": reason == nil && protection.setting != "off" ? "protected when it runs" : "unprotected"
             default: protection.status
             }
         return "\(state) (set to \(protection.setting))" + (reason.map { ". \($0)" } ?? "")

@@ -94,7 +94,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
     }
 
     private enum Key: String, CodingKey {
-        case openAlerts
+        case openAlerts, highAvailability
         case id, name, authority, formatVersion, settings, servers, machines, capacity, free, blockedReasons
     }
 
@@ -108,6 +108,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
         try members.encode(pool.settings, forKey: .settings)
         try members.encode(pool.servers, forKey: .servers)
         try members.encode(pool.machines, forKey: .machines)
+        try members.encodeIfPresent(pool.highAvailability, forKey: .highAvailability)
         try members.encode(pool.capacity, forKey: .capacity)
         try members.encode(pool.free, forKey: .free)
         try members.encodeIfPresent(pool.blockedReasons, forKey: .blockedReasons)
