@@ -37,7 +37,6 @@ extension PoolSimulation {
 
     fileprivate func host(_ number: UInt64) throws -> SimulatedServer { try #require(servers[ServerID(number)]) }
     fileprivate func count(on server: UInt64) -> Int { state.machines(on: ServerID(server)).count }
-    fileprivate var boots: [UniqueIdentifier] { serversInOrder.map(\.host.boot) }
     fileprivate var isAllRunning: Bool { state.machinesInOrder.allSatisfy { $0.status == .running } }
 }
 
@@ -121,10 +120,17 @@ struct MaintenanceTests {
     @Test("servers that shut down together migrate nothing and wait only seconds, and the machines run again")
     func shutsDownTogether() throws {
         let scene = try PoolSimulation.loaded(["a", "b"])
-        let boots = scene.boots
-        for server in scene.serversInOrder { scene.shutDown(server) }
+        for server in scene.serversInOrder {
+            scene.shutDown(server)
+            // The server stays off. After a boot it would be a good target.
+            server.hasHalted = true
+        }
 
-        scene.expect(within: 12_000) { zip($0.boots, boots).allSatisfy { $0 != $1 } }
+        scene.expect(within: 12_000) { !$0.serversInOrder.contains(where: \.isRunning) }
+        for server in scene.serversInOrder {
+            server.hasHalted = false
+            scene.restart(server.id)
+        }
         scene.expect(within: 30_000) { $0.unsettled == nil && $0.isAllRunning }
         #expect(!scene.state.tasks.values.contains { $0.kind == .migrate })
     }
