@@ -108,6 +108,8 @@ def test(server, packages):
             server.becomes(name, "Running")
         lines = server.shell("journalctl -u ovm-guests -t sh -t ovm -o cat")
         expect(re.findall(r"\b(?:dns|web01|late)\b", lines), ["late", "late", "web01", "web01", "dns", "dns"])
+        # The upgrade and the restart before were no shutdown.
+        expect(server.shell("journalctl -u ovm-agent -o cat").count("The server is going down."), 1)
         stops = re.findall(r"Stopped (ovm-[\w-]+)", server.shell("journalctl -t systemd -o cat"))
         expect(stops[-3:], ["ovm-agent", "ovm-guests", "ovm-lease-holder"])
 

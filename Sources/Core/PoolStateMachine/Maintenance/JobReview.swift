@@ -118,7 +118,10 @@ struct JobReview {
         }
         guard server.boot != reboot.formerBoot else { return .fail(.agentRestartedWithoutReboot(server: server.name)) }
         let missing = reboot.formerFacts.map { missingParts(of: server, since: $0) } ?? []
-        return missing.isEmpty ? .endStage : .wait(.missingAfterReboot(server: server.name, names: missing), limit: limit)
+        guard missing.isEmpty else { return .wait(.missingAfterReboot(server: server.name, names: missing), limit: limit) }
+        // Protected machines return only to a server that can protect them.
+        let isProtected = server.maintenance.evacuated.contains { state.machines[$0]?.isProtected == true }
+        return (isProtected ? state.protection.obstacle(on: server) : nil).map { .wait($0, limit: limit) } ?? .endStage
     }
 
     /// The names of the repositories, shared storage roots and bridges that a server had before its reboot, and lacks now.
