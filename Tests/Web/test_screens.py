@@ -69,6 +69,18 @@ def test_dialogs(tab):
     screen.check()
 
 
+def test_a_rolling_reboot_shows_its_plan_first(tab):
+    screen = tab()
+    page = screen.open("servers")
+    page.get_by_role("button", name="Rolling reboot").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog.get_by_role("heading", name="to migrate").first).to_be_visible()
+    dialog.get_by_label("Only the servers that need a reboot").check()
+    expect(dialog).to_contain_text("None of the servers needs a reboot")
+    expect(dialog.get_by_role("button", name="Reboot")).to_be_disabled()
+    screen.check()
+
+
 def test_a_renamed_server_keeps_its_machines(tab, pool):
     name = json.loads(pool.run("vm", "show", "web01", "-o", "json"))["server"]
     machines = tab().open("vms")

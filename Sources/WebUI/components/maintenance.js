@@ -78,7 +78,7 @@ export function RebootDialog({ name, onClose }) {
   const [ifNeeded, setIfNeeded] = useState(false);
   const [shutDown, setShutDown] = useState(false);
   const { value: plan, problem } = useReading(
-    (signal) => get("/pool/reboot", { servers: name, ifNeeded, shutDown }, signal),
+    (signal) => get("/pool/reboot", { ...(name && { servers: name }), ifNeeded, shutDown }, signal),
     `${name} ${ifNeeded} ${shutDown}`,
   );
   const servers = plan?.servers ?? [];
