@@ -57,7 +57,7 @@ start_agent() {
 is_whole() {
   pool server ls -o json | python3 -c 'import json, sys
 sys.exit([(server["isReachable"], server["lease"].get("renewal")) for server in json.load(sys.stdin)["servers"]] != [(True, "both")] * 3)' || return 1
-  for name in $machines; do is $name Running && of $name protection | grep -q "'isProtected': True" || return 1; done
+  for name in $machines; do is $name Running && of $name protection | grep -q "'status': 'protected'" || return 1; done
 }
 # chains: checks the blocks of all disks, on the NFS server.
 chains() {
