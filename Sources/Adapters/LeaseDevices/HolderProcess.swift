@@ -169,7 +169,8 @@ package final class HolderProcess {
         guard descriptor >= 0 else { return [] }
         defer { close(descriptor) }
         var bytes = [UInt8](repeating: 0, count: 2 * HolderSocket.longestMessage)
-        return Array(bytes.prefix(max(0, read(descriptor, &bytes, bytes.count))))
+        let count = read(descriptor, &bytes, bytes.count)
+        return Array(bytes[..<max(0, count)])
     }
 
     /// The file has the old or the new bytes, whenever the process ends. If /run is full, the holder goes on.
