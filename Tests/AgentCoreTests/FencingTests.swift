@@ -180,6 +180,20 @@ struct FencingTests {
         #expect(hasNetwork || server.running == 0)
     }
 
+    @Test("the master fences itself on an order, and then opens a new session")
+    func orderForMaster() throws {
+        let scene = try LeaseScene()
+        let master = try scene.master()
+        let machine = try scene.start(on: master)
+        try scene.submit(.server(.numbered(master.id), .fence(try scene.record(of: master).session)))
+        try scene.elapse(atMost: .seconds(5)) { scene in
+            #expect(scene.servers.map(\.running).reduce(0, +) <= 1)
+            return try scene.fences[master.id] != nil && scene.record(of: master).isSessionOpen
+                && scene.state().machines[machine]?.status == .running
+        }
+        try scene.start(on: master)
+    }
+
     @Test("a server without both networks gets an order after 30 s")
     func networksLost() throws {
         let (scene, server, _) = try Self.scene()
