@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-halted test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -151,6 +151,10 @@ chaos: release ## Kill, stop and cut off real agents and holders, then judge the
 	Deploy/install-packages.sh chaos
 	Tests/Chaos/chaos.py $(OVM) --history .build/chaos-history.jsonl $(if $(DURATION),--duration $(DURATION)) \
 	  $(if $(SEED),--seed $(SEED)) $(if $(SERVERS),--servers $(SERVERS)) $(if $(PROFILE),--profile $(PROFILE))
+
+test-halted: release ## Check with real processes that a halted agent keeps its lease, in a pool without slots (a minute)
+	Deploy/install-packages.sh chaos
+	Tests/Chaos/halted.py $(OVM)
 
 test-judge: ## Test the judge of `make chaos` with planted faults (a second)
 	python3 Tests/Chaos/test_judge.py

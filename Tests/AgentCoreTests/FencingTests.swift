@@ -157,7 +157,7 @@ struct FencingTests {
         #expect((Self.wait + .seconds(60)...Self.wait + .seconds(61)).contains(silence))
     }
 
-    @Test("a master that was stalled begins its waits again")
+    @Test("a master that was stalled gives the servers time to ask again")
     func stalledPool() throws {
         let (scene, server, _) = try Self.scene(withSlots: false)
         scene.stall(.seconds(30))
@@ -207,13 +207,15 @@ struct FencingTests {
 
     @Test("a server that alone lacks a repository for a minute tries to migrate its machines, and then gives them up")
     func repositoryLost() throws {
-        let (scene, server, _) = try Self.scene()
+        let (scene, server, machine) = try Self.scene()
+        let diskless = try scene.start(on: server, hasDisk: false)
         scene.step(.factsRead(AgentScene.facts), on: server)
         let start = scene.now
         let fence = try Self.fence(of: server, in: scene, atMost: .seconds(200))
 
         #expect(fence.cause == .storageLost && fence.at - start >= .seconds(60))
-        #expect(try scene.state().tasks.values.contains { $0.kind == .migrate })
+        #expect(try scene.state().machines[diskless]?.migratedAt != nil)
+        try scene.elapse { try $0.state().machines[machine].map { $0.status == .running && $0.placement?.server != server.id } == true }
     }
 
     @Test("beats keep an operator from declaring a server dead")

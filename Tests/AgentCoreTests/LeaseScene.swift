@@ -202,9 +202,12 @@ final class LeaseScene {
 
     /// Creates a machine with a disk in the repository, and starts it on this server. Later it may run on any.
     @discardableResult
-    func start(on server: LeaseServer, _ protection: ProtectionWish = .auto, waiting: Bool = true) throws -> VirtualMachineID {
+    func start(on server: LeaseServer, _ protection: ProtectionWish = .auto, hasDisk: Bool = true, waiting: Bool = true) throws
+        -> VirtualMachineID
+    {
         let name = try #require(VirtualMachineName("vm\(nextClient)"))
-        let needs = MachineRequirements(domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, disks: [MachineDisk("/OVS/\(name).img")])
+        let needs = MachineRequirements(
+            domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, disks: hasDisk ? [MachineDisk("/OVS/\(name).img")] : [])
         try submit(
             .createMachine(
                 MachineDefinition(

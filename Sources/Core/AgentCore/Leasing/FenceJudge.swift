@@ -37,13 +37,15 @@ struct FenceJudge: Sendable {
     private static let massWindow: Duration = .seconds(10)
     /// After this time without a renewal, a server counts as silent.
     private static let silence: Duration = .seconds(3)
-    /// A master that has not looked for this time was stalled. It then could not answer, so its waits begin again.
+    /// A master that has not looked for this time was stalled. It could not answer, so it gives the servers time to ask again.
     private static let stall: Duration = .seconds(2)
 
     private var watches: [ServerID: Watch] = [:]
     /// The index of each FENCED that this master has appended. It blocks the answers until it is applied.
     private var appended: [ServerID: LogIndex] = [:]
     private var lookedAt: MonotonicInstant?
+    /// After a stall, no wait ends before this instant.
+    private var graceEnd = MonotonicInstant.zero
 
     // MARK: Answers
 
@@ -85,11 +87,10 @@ struct FenceJudge: Sendable {
     {
         let active = state.activeServers
         let servers = active.filter { $0.lease.slot != nil && isOpenToFencing($0, state) }
-        let wasStalled = lookedAt.map { now - $0 > Self.stall } ?? false
+        if let lookedAt, now - lookedAt > Self.stall { graceEnd = now + Self.silence }
         lookedAt = now
         for server in servers {
             var watch = watch(of: server, terms, at: now)
-            if wasStalled { watch.answeredAt = now }
             if case .beat(let beat) = slots.content(of: server.lease.slot), beat.isEnded, beat.owner == own.slotOwner(server.id),
                 beat.session == server.session
             {
@@ -113,7 +114,7 @@ struct FenceJudge: Sendable {
     ) -> Bool {
         guard let watch = watches[server.id] else { return false }
         let silentSince = lastRenewal(of: server, watch, slots)
-        let end = silentSince + terms.timing.wait + (watch.delayedSilence == silentSince ? Self.massDelay : .zero)
+        let end = max(graceEnd, silentSince + terms.timing.wait + (watch.delayedSilence == silentSince ? Self.massDelay : .zero))
         guard now >= end else {
             verdict.next = min(verdict.next ?? end, end)
             return false
@@ -155,7 +156,7 @@ struct FenceJudge: Sendable {
             let wasAlive = watch.wasAlive || slots.lastBeat(in: server.lease.slot).map { $0 > watch.answeredAt } == true
             return wasAlive && now - since >= Self.silence ? (server.id, since) : nil
         }
-        guard silent.count * 3 > count else { return [] }
+        guard silent.count * 3 > count, now >= graceEnd else { return [] }
         var delayed: [ServerID] = []
         for first in silent {
             let together = silent.filter { $0.since >= first.since && $0.since - first.since <= Self.massWindow }
