@@ -14,8 +14,8 @@ struct HolderHostTests {
 
     /// Whether a connection to this port of a neighbour makes the bridge send a frame.
     private static func leaves(port: Int) -> Bool {
-        let sent = "$(ip -s link show br | tail -1)"
-        return shell("before=\(sent); timeout 0.1 bash -c ': </dev/tcp/10.9.0.2/\(port)' || true; [ \"$before\" != \"\(sent)\" ]")
+        let sent = "$(ip -s link show lan | tail -1)"
+        return shell("before=\(sent); timeout 0.5 bash -c ': </dev/tcp/10.9.0.2/\(port)' || true; [ \"$before\" != \"\(sent)\" ]")
     }
 
     @Test("the bar holds NFS back, and lets the agents' port pass", .enabled(if: geteuid() == 0, "A network namespace needs root."))
@@ -26,10 +26,10 @@ struct HolderHostTests {
                 let unshare = unsafeBitCast(dlsym(dlopen(nil, RTLD_NOW), "unshare"), to: (@convention(c) (Int32) -> Int32).self)
                 let setup = """
                     echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6 || true
-                    ip link add br type bridge mcast_snooping 0; ip link add near type veth peer name far; ip link set near master br
-                    for device in br near far; do ip link set $device up; done
-                    ip address add 10.9.0.1/24 dev br label br:1; ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:02 dev br
-                    until ip link show br | grep -q 'state UP'; do sleep 0.02; done
+                    ip link add lan type bridge mcast_snooping 0; ip link add near type veth peer name far; ip link set near master lan
+                    for device in lan near far; do ip link set $device up; done
+                    ip address add 10.9.0.1/24 dev lan label lan:1; ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:02 dev lan
+                    until ip link show lan | grep -q 'state UP'; do sleep 0.02; done
                     """
                 guard unshare(0x4000_0000) == 0, Self.shell(setup) else { return continuation.resume(returning: []) }
                 let bar = StorageBar(openPorts: [8899])
@@ -56,7 +56,7 @@ struct HolderHostTests {
                 mkdir proc/9/fd; ln -s /nfs/a.qcow2 proc/9/fd/5
                 put sys/bus/xen-backend/devices/vbd-7-51712/physical_device fd:1
                 mkdir -p sys/dev/block; ln -s ../dm-1 sys/dev/block/253:1
-                cd sys/class; put scsi_host/host1/proc_name iscsi_tcp; put scsi_host/host2/proc_name qla2xxx
+                mkdir sys/class; cd sys/class; put scsi_host/host1/proc_name iscsi_tcp; put scsi_host/host2/proc_name qla2xxx
                 put block/dm-1/slaves/loop0 ''; put block/dm-1/inflight '   3   1'; put block/loop0/loop/backing_file /nfs/a.img
                 put block/loop1/loop/backing_file /fast/a.img; put block/dm-2/slaves/sda ''; put block/dm-2/slaves/sdb ''
                 ln -s ../host1/sda block/sda; ln -s ../host2/sdb block/sdb
