@@ -55,7 +55,9 @@ const COLUMNS = [
     draw: (server) => html`
       <span class="phase">
         <span>Xen ${server.facts?.hypervisor ?? "unknown"}, ovm ${server.session?.agentVersion ?? "unknown"}</span>
-        ${rebootNote(server) && html`<${Status} status=${{ symbol: "reboot", tone: "warn", word: rebootNote(server) }} />`}
+        ${rebootNote(server) && html`
+          <${Status} status=${{ symbol: "reboot", tone: "warn", word: server.isGoingDown ? "Going down" : "Reboot needed" }} />
+        `}
       </span>
     `,
   },
