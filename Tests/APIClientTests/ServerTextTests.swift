@@ -56,7 +56,7 @@ struct ServerTextTests {
             return ServerText.maintenance(of: server).text(in: TextStyle())
         }
 
-        #expect(text(blockedReason: nil).hasSuffix("run `ovm vm migrate NAME`.\n"))
+        #expect(text(blockedReason: nil).hasSuffix(" --evacuate`.\n"))
         #expect(text(blockedReason: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
     }
 

@@ -117,6 +117,33 @@ struct MaintenanceTests {
         #expect(scene.count(on: 2) == 1 && scene.state.maintenanceJobs.isEmpty)
     }
 
+    @Test("a protected machine that cannot migrate before a shutdown is stopped, and starts elsewhere without fencing")
+    func restartsProtected() throws {
+        let scene = try ProtectedScene()
+        let server = try scene.server(isMaster: false)
+        let machine = try scene.machine(on: server)
+        for _ in 0..<2 { scene.pool.control(.inject(.send, .fails(cause: "The link is down.")), server) }
+
+        scene.pool.shutDown(server)
+        server.hasHalted = true
+
+        scene.pool.expect(within: 12_000) {
+            $0.state.machines[machine]?.status == .running && $0.state.machines[machine]?.placement?.server != server.id
+        }
+        #expect(scene.pool.state.tasks.values.count { $0.kind == .stop } == 1 && scene.pool.state.servers[server.id]?.lease.fence == nil)
+    }
+
+    @Test("a rolling reboot of a protected pool ends with each machine protected on its server")
+    func rebootsProtectedPool() throws {
+        let scene = try ProtectedScene()
+        let homes = scene.everybody.map(scene.pool.state.protectedMachines)
+
+        #expect(try scene.pool.ended(try scene.pool.begin(.rebootPool(PoolReboot())), within: 120_000).state == .done)
+
+        scene.expectAllRunning()
+        #expect(scene.everybody.map(scene.pool.state.protectedMachines) == homes && !scene.events.contains { $0.kind == .reset })
+    }
+
     @Test("servers that shut down together migrate nothing and wait only seconds, and the machines run again")
     func shutsDownTogether() throws {
         let scene = try PoolSimulation.loaded(["a", "b"])

@@ -8,6 +8,9 @@ import { Confirmation, attempt } from "./confirmation.js";
 import { Check, Dialog } from "./dialog.js";
 import { Icon } from "./icon.js";
 
+/** @param {boolean} isSet */
+const flag = (isSet) => (isSet ? "true" : "false");
+
 /** @param {{ machines: API.StayingMachine[] }} props */
 const Staying = ({ machines }) => html`
   <ul class="names">
@@ -29,7 +32,7 @@ export function MaintenanceDialog({ server, view, onClose }) {
   const { name } = server;
   const { value: plan, problem } = useReading((signal) => get(`/servers/${part(name)}/evacuation`, undefined, signal), name, view.index);
   const [failure, setFailure] = useState(/** @type {Problem} */ (null));
-  const { leaving = [], staying = [] } = plan ?? {};
+  const [leaving, staying] = [plan?.leaving ?? [], plan?.staying ?? []];
   const arrival = arrivalNote(server, view);
   const begin = () => request("PUT", `/servers/${part(name)}/maintenance`).then(onClose, setFailure);
   const evacuate = () => request("POST", `/servers/${part(name)}/evacuation`).then(onClose, setFailure);
@@ -78,7 +81,7 @@ export function RebootDialog({ name, onClose }) {
   const [ifNeeded, setIfNeeded] = useState(false);
   const [shutDown, setShutDown] = useState(false);
   const { value: plan, problem } = useReading(
-    (signal) => get("/pool/reboot", { ...(name && { servers: name }), ifNeeded, shutDown }, signal),
+    (signal) => get("/pool/reboot", { ...(name && { servers: name }), ifNeeded: flag(ifNeeded), shutDown: flag(shutDown) }, signal),
     `${name} ${ifNeeded} ${shutDown}`,
   );
   const servers = plan?.servers ?? [];
