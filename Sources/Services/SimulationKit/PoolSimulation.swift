@@ -45,7 +45,7 @@ package final class PoolSimulation {
         random = SplitMix64(seed: settings.seed)
         report = SimulationReport(seed: settings.seed)
         self.original = original
-        pool = original?.pool?.pool ?? random.identifier()
+        pool = if let known = original?.pool?.pool { known } else { random.identifier() }
         if original == nil { found() }
     }
 
