@@ -56,7 +56,7 @@ extension Agent {
     }
 
     /// After FENCED in this boot: destroys the frozen domains, as soon as the holder finds no write of them left. Otherwise the holder
-    /// reboots the server (fencing: rule 7 for a server).
+    /// reboots the server (fencing: freeze).
     ///
     /// - Returns: whether a new session may open. Its first answer thaws all domains that are left.
     mutating func clearFence(_ effects: inout [AgentEffect]) -> Bool {

@@ -20,7 +20,7 @@ package enum PlacementProtection: Hashable, Sendable {
 /// The pool's settings for high availability.
 package struct AvailabilitySettings: Hashable, Sendable {
     package var isOn = true
-    /// The length of a lease (fencing: D), within `LeaseProfile.range`.
+    /// The length of a lease (D), within `LeaseProfile.range`.
     package var leaseMilliseconds = LeaseProfile.normal.milliseconds
     package var slotChoice = SlotChoice.automatic
     /// The place of the slots. Nil while the pool has found none, and with `SlotChoice.none`.
@@ -54,7 +54,7 @@ package enum LeaseProfile: String, Hashable, Sendable, CaseIterable {
     }
 }
 
-/// Who decides on the place of the slots.
+/// The way in which the place of the slots is chosen.
 package enum SlotChoice: String, Hashable, Sendable, CaseIterable {
     /// The pool chooses a shared folder repository, and keeps it.
     case automatic

@@ -2,7 +2,7 @@ import Leases
 import PoolModel
 import PoolStateMachine
 
-/// Decides which requests the master answers, and when it fences a server (fencing: rules 3 to 7 for the others).
+/// Decides which requests the master answers, and when it fences a server (fencing: FENCED).
 ///
 /// A judge serves one term of one master. It begins when the master has applied the first entry of that term.
 struct FenceJudge: Sendable {

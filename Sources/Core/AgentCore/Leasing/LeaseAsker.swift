@@ -1,7 +1,7 @@
 import Leases
 import PoolModel
 
-/// Makes the requests for this server's lease, and dates each answer by its request (fencing: rule 1 for a server).
+/// Makes the requests for this server's lease, and dates each answer by its request (fencing: answers).
 ///
 /// The date is the stamp of a status that the holder sent before the request. So the agent needs no clock for it.
 struct LeaseAsker: Sendable {

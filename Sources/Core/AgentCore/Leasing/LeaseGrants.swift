@@ -1,7 +1,7 @@
 import PoolModel
 import RaftCore
 
-/// The requests for leases that wait until a majority has confirmed this master (fencing: rule 1 for the others).
+/// The requests for leases that wait until a majority has confirmed this master (fencing: answers).
 ///
 /// One round of heartbeats serves all requests that came before it. Each server has at most one request in a round, and one that waits.
 struct LeaseGrants: Sendable {

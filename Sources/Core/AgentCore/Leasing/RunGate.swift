@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Lets a protected guest run only after a check of the lease (fencing: rule 6 for a server).
+/// Lets a protected guest run only after a check of the lease (fencing: freeze).
 ///
 /// The check must follow the listing that shows the domain as paused. The pause may be the holder's own, and an unpause would undo the
 /// freeze. If the holder freezes after the check, it adds its own pauses, so a late unpause starts nothing.

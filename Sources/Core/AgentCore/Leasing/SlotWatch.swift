@@ -1,7 +1,7 @@
 import Leases
 import PoolModel
 
-/// Reads the slots, and remembers when each one changed last (fencing: rule 2 for the others).
+/// Reads the slots, and remembers when each one changed last (fencing: FENCED).
 ///
 /// A new beat is dated by the end of the read, and silence by the start of the read. So a slow read only makes the wait longer.
 struct SlotWatch: Sendable {
