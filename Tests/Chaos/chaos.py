@@ -160,13 +160,12 @@ def slow_disk(turn):
 
 def fill_disks(turn, servers):
     turn.begin()
-    for server in servers:
-        # A restart empties SQLite's log file, so that the next writes need new blocks.
-        server.end("agent", number=signal.SIGTERM)
-        server.start("agent")
-        time.sleep(1)
+    before = {server: server.count_halts() for server in servers}
     for server in servers:
         server.set_disk_full(True)
+    # SQLite first reuses the blocks of its files. The last agent of a pool has nothing to write any more.
+    needed = min(len(servers), (len(turn.all) + 1) // 2)
+    wait("the full disks to halt their agents", lambda: sum(server.count_halts() > before[server] for server in servers) >= needed, 300)
     yield turn.long
     for server in servers:
         server.set_disk_full(False)

@@ -97,6 +97,11 @@ class Server:
         with open(f"{self.records}/journal.jsonl") as file:
             return [json.loads(line) for line in file if line.endswith("\n")]
 
+    def count_halts(self):
+        """The number of the agent's runs that have ended with a full disk."""
+        with open(f"{self.records}/agent.log") as file:
+            return file.read().count("renews the lease of this server")
+
     # Processes
 
     def is_running(self, kind):
@@ -173,7 +178,6 @@ class Server:
 
     def set_disk_full(self, is_full):
         self.set_file(f"{self.data}/filler", False)
-        # SQLite reuses the blocks of its files, so the agent may notice the full disk only later.
         if is_full:
             subprocess.run(["dd", "if=/dev/zero", f"of={self.data}/filler", "bs=4k"], stderr=subprocess.DEVNULL)
 
@@ -364,8 +368,10 @@ class Writer(threading.Thread):
             outcome = self.write(key, value)
             self.outcomes[outcome] += 1
             self.site.record("write", key=key, value=value, outcome=outcome)
-            if outcome != "acknowledged":
-                self.turn += 1
+            # Each writer returns to its own server, so that not all of them wait for the same one.
+            is_returning = value % 50 == 0 and self.turn != self.number
+            if outcome != "acknowledged" or is_returning:
+                self.turn = self.number if is_returning else self.turn + 1
                 if self.connection:
                     self.connection.close()
                 self.connection = None
