@@ -72,6 +72,15 @@ struct BalanceTests {
         #expect(scene.state.roomForOneFailure().hasRoom && plan(scene).moves.isEmpty)
     }
 
+    @Test("no move only turns the imbalance around")
+    func avoidsOvershoot() throws {
+        var scene = try PoolScene(protecting: [PoolScene.capacity(), PoolScene.capacity(), nil])
+        try scene.runFreely("large", memory: 1_000, on: one)
+        scene.apply(.lockMachine(try scene.runFreely("small", memory: 200, on: one), isOn: true))
+
+        #expect(plan(scene).moves.isEmpty)
+    }
+
     @Test("a machine rests for an hour after a migration")
     func restsMachines() throws {
         var (scene, machines) = try pool(machines: 2, memory: 2_000)

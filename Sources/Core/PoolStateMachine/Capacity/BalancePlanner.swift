@@ -86,9 +86,11 @@ struct BalancePlanner {
         for guest in movable where forecast.guests[guest].place == source {
             let relieved = load(of: source, with: guest, -1).level
             for target in cooler {
-                let gain = levels[source] - max(relieved, load(of: target, with: guest, 1).level)
-                guard gain >= Self.leastGain else { continue }
-                options.append(Option(guest: guest, target: target, gap: levels[source] - levels[target], gain: gain))
+                let (burdened, gap) = (load(of: target, with: guest, 1).level, levels[source] - levels[target])
+                let gain = levels[source] - max(relieved, burdened)
+                // A move that nearly reverses the gap would call for a move back.
+                guard gain >= Self.leastGain, burdened - relieved <= gap / 2 else { continue }
+                options.append(Option(guest: guest, target: target, gap: gap, gain: gain))
             }
         }
         let rank = { (option: Option) in

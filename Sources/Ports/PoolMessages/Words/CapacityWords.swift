@@ -28,7 +28,7 @@ enum CapacityWords {
         If {servers:or} fails, the pool has no majority, because another voter is already missing. => Bring the missing voter back.[ \
         `ovm server ls` shows the voters.]
         """,
-        .noOtherServerIsAllowed: "No other active server is allowed to run it.",
+        .noOtherServerIsAllowed: "No other server is active, or its preferred servers exclude the active ones.",
         .roomIsLacking: "{cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool room` shows each server.]",
         .roomWasTaken: """
         The pool now lacks room for the failure of one server. {cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool \
