@@ -83,6 +83,9 @@ def reboot(site, options):
     outcomes = sum((writer.outcomes for writer in writers), collections.Counter())
     print(f"rolling restart in {(now() - began) / 1e9:.0f} s: {outcomes['acknowledged']} writes accepted, {outcomes['retry']} to retry, "
           f"{outcomes['unknown'] + outcomes['failed']} failed otherwise ({outcomes['unknown']} with an unknown outcome; load {os.getloadavg()[0]:.1f})")
+    for event in site.events:
+        if event["at"] > began and event.get("outcome") in ("unknown", "failed"):
+            print(f"  {event['outcome']}: {event['cause']}")
     return outcomes
 
 

@@ -365,9 +365,9 @@ class Writer(threading.Thread):
         while not self.is_ending.wait(self.pause):
             value += 1
             key = f"w{self.number}-{value % self.KEYS}"
-            outcome = self.write(key, value)
+            outcome, cause = self.write(key, value)
             self.outcomes[outcome] += 1
-            self.site.record("write", key=key, value=value, outcome=outcome)
+            self.site.record("write", key=key, value=value, outcome=outcome, cause=cause)
             # Each writer returns to its own server, so that not all of them wait for the same one.
             is_returning = value % 50 == 0 and self.turn != self.number
             if outcome != "acknowledged" or is_returning:
@@ -377,19 +377,19 @@ class Writer(threading.Thread):
                 self.connection = None
 
     def write(self, key, value):
-        """Returns `acknowledged`, `retry` (the pool has not taken the write), `unknown` or `failed`."""
+        """Returns `acknowledged`, `retry` (the pool has not taken the write), `unknown` or `failed`, and the cause."""
         try:
             # A server that stops says so in its last answer, and Python then closes the socket.
             if not self.connection or not self.connection.sock:
                 self.connection = self.site.connect(self.site.servers[self.turn % len(self.site.servers)], timeout=2)
                 self.connection.sock.settimeout(15)
-        except OSError:
-            return "retry"
+        except OSError as error:
+            return "retry", repr(error)
         try:
-            status, _ = self.site.request(self.connection, "PUT", f"/v1/vms/vm0/tags/{key}", str(value))
-        except OSError:
-            return "unknown"
-        return {200: "acknowledged", 429: "retry", 503: "retry", 504: "unknown"}.get(status, "failed")
+            status, document = self.site.request(self.connection, "PUT", f"/v1/vms/vm0/tags/{key}", str(value))
+        except OSError as error:
+            return "unknown", repr(error)
+        return {200: "acknowledged", 429: "retry", 503: "retry", 504: "unknown"}.get(status, "failed"), document.get("code")
 
     def end(self):
         self.is_ending.set()

@@ -37,7 +37,8 @@ extension Agent {
             effects.append(.notice(.information, .sessionOpen(server: server.name, session: server.session)))
             nameWaitingWrites(&effects)
         }
-        if session.isReleasing { return .released(server: identity.server, session: server.session) }
+        // The agent ends after RELEASED. The clients of the writes that are under way would not learn their outcomes.
+        if session.isReleasing { return requests.writes.isEmpty ? .released(server: identity.server, session: server.session) : nil }
         // An ended session never thaws, and a pool without leases commits no FENCED.
         if let holder = leases.holder.status(at: now.monotonic), holder.isEnded, holder.session == server.session, state.leaseTerms == nil {
             return hello(server, &effects)

@@ -113,7 +113,7 @@ final class HTTPConnection: ChannelDuplexHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is ChannelShouldQuiesceEvent { return stop() }
+        if event is ChannelShouldQuiesceEvent { return stopSoon(context) }
         guard case ChannelEvent.inputClosed = event else { return }
         hasInputEnded = true
         inputs.append(.end)
@@ -133,6 +133,14 @@ final class HTTPConnection: ChannelDuplexHandler {
     }
 
     private var wantsInput: Bool { inputs.isEmpty && !body.isFull }
+
+    /// A busy client may have sent its next request already. It gets the answer 503, and knows that it can ask another server. A closed
+    /// connection would leave the outcome of a write unknown.
+    private func stopSoon(_ context: ChannelHandlerContext) {
+        if isStreaming { return stop() }
+        let timer = context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(200)) { self.stop() }
+        ended.futureResult.assumeIsolated().whenComplete { _ in timer.cancel() }
+    }
 
     /// Closes an idle connection at once. A request is cancelled, and the client still gets its answer.
     private func stop() {
