@@ -85,19 +85,25 @@ package final class Rehearsal {
 
     private func advance(to end: Int) {
         while elapsed < end {
-            pool.advance(milliseconds: min(Self.resolution, end - elapsed))
+            let before = elapsed
+            pool.advance(milliseconds: min(Self.resolution, end - before))
+            // An election and FENCED come before the thaws and the starts that they allow.
+            lookAtMaster(at: before)
             for entry in pool.leases.timeline[taken...] { timeline.take(entry, at: Int((entry.nanoseconds - start) / 1_000_000)) }
             taken = pool.leases.timeline.count
-            guard let leader = pool.master?.core else { continue }
-            if leader.identity.server != master { timeline.add(.master, on: leader.identity.server, at: elapsed) }
-            (master, state) = (leader.identity.server, leader.state)
-            let present = state.activeServers.filter { $0.lease.fence != nil }.map(\.id)
-            for server in present where !fenced.contains(server) {
-                timeline.add(.fenced, on: server, at: elapsed)
-                timeline.giveUp(state.servers[server]?.lease.fence?.ended.map(\.machine) ?? [])
-            }
-            fenced = Set(present)
         }
+    }
+
+    private func lookAtMaster(at time: Int) {
+        guard let leader = pool.master?.core else { return }
+        if leader.identity.server != master { timeline.add(.master, on: leader.identity.server, at: time) }
+        (master, state) = (leader.identity.server, leader.state)
+        let present = state.activeServers.filter { $0.lease.fence != nil }
+        for server in present where !fenced.contains(server.id) {
+            timeline.add(.fenced, on: server.id, at: time)
+            timeline.giveUp(server.lease.fence?.ended.map(\.machine) ?? [])
+        }
+        fenced = Set(present.map(\.id))
     }
 
     /// Whether a server still boots, or the pool will still start a machine.
