@@ -132,8 +132,10 @@ function DeliveryCard({ ways, view }) {
       title="Delivery"
       actions=${
         settings && html`
-          ${ways.length > 0 && html`<${Button} kind="small" disabled=${test.isBusy} onClick=${tryWays}>${test.isBusy ? "Sending …" : "Send a test"}<//>`}
-          ${!view.blockedReason && html`<${Button} kind="small" onClick=${change}>Change<//>`}
+          <div class="alert-actions">
+            ${ways.length > 0 && html`<${Button} kind="small" disabled=${test.isBusy} onClick=${tryWays}>${test.isBusy ? "Sending …" : "Send a test"}<//>`}
+            ${!view.blockedReason && html`<${Button} kind="small" onClick=${change}>Change<//>`}
+          </div>
         `
       }>
       <${ProblemBox} problem=${test.problem} />
@@ -174,7 +176,7 @@ export function AlertsScreen() {
     <${ProblemBox} problem=${problem} />
     ${!maySee && html`<${Empty} icon="lock" title="Not for this account">Alerts are about the whole pool, and you see only a part of it.<//>`}
     ${value && html`
-      <div class="flow">
+      <div>
         <${Card} title="Open" kind=${open.length ? "attention" : ""}>
           ${open.length ? html`<${AlertList} alerts=${open} />` : html`<p>The pool has no open alerts.</p>`}
         <//>

@@ -27,7 +27,7 @@ struct AlertCommands: AsyncParsableCommand {
 
                   ovm alert ls
                   ovm alert ls --all -o wide
-                """, aliases: ["list"])
+                """)
 
         @Flag(help: "Also list the newest alerts that are over.")
         var all = false
