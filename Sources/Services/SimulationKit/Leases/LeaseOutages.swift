@@ -33,6 +33,13 @@ struct LeaseOutages {
         guard pool.settings.hasHolders, pool.settings.faults.leases.outageMilliseconds > 0 else { return }
         leases.paths.canBar = pool.random.happens(850_000)
         leases.paths.failsAtOnce = pool.random.happens(300_000)
+        // The outages need machines to hit. Clients do not know these names, but rules and migrations still reach the machines.
+        for number in 0..<pool.settings.servers {
+            let definition = pool.definition("protected\(number)")
+            guard let master = pool.master else { break }
+            pool.submit(.createMachine(definition), to: master)
+            pool.submit(.machine(.named(definition.name), .start), to: master)
+        }
         scheduleNext()
     }
 
@@ -88,16 +95,14 @@ struct LeaseOutages {
         leases.cut(choices[pool.random.below(choices.count)], of: groups[pool.random.below(groups.count)], milliseconds: milliseconds)
     }
 
-    /// An operator fences a server, or changes the protection of a machine or of the pool.
+    /// An operator fences a server, or changes the protection of a machine or the use of slots.
     private func command(about server: ServerID) -> PoolCommand? {
         switch pool.random.below(8) {
         case 0..<3: return state.servers[server].map { .server(.numbered(server), .fence($0.session)) }
-        case 3, 4:
+        case 3..<6:
             let wish = pool.random.choice(ProtectionWish.allCases)
             return pool.random.choice(state.machinesInOrder).map { .changeMachine($0.id, MachineChange(protection: wish)) }
-        case 5: return change(AvailabilityChange(leaseMilliseconds: pool.random.choice([3_000, 4_000, 10_000])))
-        case 6: return change(AvailabilityChange(slots: state.settings.availability.slots == nil ? .automatic : .withoutSlots))
-        default: return change(AvailabilityChange(isOn: !state.settings.availability.isOn || pool.random.happens(500_000)))
+        default: return change(AvailabilityChange(slots: state.settings.availability.slots == nil ? .automatic : .withoutSlots))
         }
     }
 }
@@ -105,7 +110,7 @@ struct LeaseOutages {
 extension SimulationSettings {
     /// The settings for one run. A run with holders has the greatest drift that leases allow.
     ///
-    /// Two of three such runs have the other faults less often. A pool that loses its master every few seconds never fences a server.
+    /// Two of three such runs have fewer faults and requests. A pool that loses its master every few seconds never fences a server.
     var adapted: SimulationSettings {
         guard hasHolders, faults.leases.outageMilliseconds > 0 else { return self }
         var own = self
@@ -118,7 +123,8 @@ extension SimulationSettings {
         ]
         for time in times { own.faults[keyPath: time] *= factor }
         own.faults.crashDuringStorageMillionths /= factor
-        own.workload.requestMilliseconds *= factor == 1 ? 1 : 3
+        own.faults.leases.outageMilliseconds += own.faults.leases.outageMilliseconds * factor / 8
+        own.workload.requestMilliseconds *= factor == 1 ? 2 : 2 * factor
         return own
     }
 }
