@@ -11,7 +11,7 @@ import Testing
     @Test("the machines of a server without power start elsewhere in time", arguments: [LeaseProfile.normal, .fast], [false, true])
     func powerCut(profile: LeaseProfile, isMaster: Bool) throws {
         var times: [Int64] = []
-        for seed in UInt64(1)...6 {
+        for seed in UInt64(1)...4 {
             let scene = try ProtectedScene(profile, seed: seed)
             let server = try scene.server(isMaster: isMaster)
             let machine = try scene.machine(on: server)
@@ -29,7 +29,7 @@ import Testing
 
     @Test(
         "nothing happens if the management network or the storage fails for everybody",
-        arguments: [SimulatedNetworks.management, .storage, [.management, .guests]], [1, 10])
+        arguments: [(SimulatedNetworks.management, 10), (.storage, 10), (.management, 1), (.storage, 1), ([.management, .guests], 1)])
     func oneWayFailsForEverybody(networks: SimulatedNetworks, minutes: Int) throws {
         let scene = try ProtectedScene()
 

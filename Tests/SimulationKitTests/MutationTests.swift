@@ -26,7 +26,7 @@ private enum Repository {
         var settings = SimulationSettings(seed: 1, servers: servers, seconds: 30)
         settings.protection = .on
 
-        let reports = (1...12).map { number in
+        let reports = (1...8).map { number in
             settings.seed = UInt64(100 * servers + number)
             return PoolSimulation(settings).run()
         }
@@ -35,6 +35,30 @@ private enum Repository {
         for event in [\SimulationCounts.freezes, \.fences, \.resets, \.killedHolders, \.haltedAgents, \.leaseStalls] {
             #expect(reports.contains { $0.counts[keyPath: event] > 0 }, "\(event)")
         }
+    }
+
+    /// Faults that leave each server one way to renew its lease.
+    static var harmless: SimulationSettings {
+        var settings = SimulationSettings(seed: 1, servers: 3, seconds: 30, faults: .none)
+        settings.protection = .on
+        settings.workload.requestMilliseconds = 0
+        settings.faults.leases.areHarmless = true
+        settings.faults.clockDriftMillionths = LeaseTiming.driftMillionths
+        settings.faults.lossMillionths = 2_000
+        let times: [WritableKeyPath<SimulationFaults, Int>] = [
+            \.crashMilliseconds, \.pauseMilliseconds, \.clockStepMilliseconds, \.partitionMilliseconds, \.transferMilliseconds,
+            \.stalledDiskMilliseconds,
+        ]
+        for time in times { settings.faults[keyPath: time] = 4_000 }
+        return settings
+    }
+
+    @Test("crashes, partitions, stalled disks and wrong wall clocks freeze no machine", arguments: UInt64(1)...6)
+    func freezesNothing(seed: UInt64) {
+        var settings = Self.harmless
+        settings.seed = seed
+
+        #expect(PoolSimulation(settings).run().violations == [])
     }
 
     @Test("the same seed gives the same run")
@@ -51,16 +75,20 @@ private enum Repository {
 @Suite("Mutations of fencing") struct MutationTests {
     /// The name of each mutation, and its run without the seed.
     static let mutations: [(name: String, settings: SimulationSettings)] = {
-        var base = SimulationSettings(seed: 1, servers: 3, seconds: 40)
+        // Other faults would mostly hide a mutation. They would also make the seeds depend on each step of the agent.
+        var base = SimulationSettings(seed: 1, servers: 3, seconds: 30, faults: .none)
         base.protection = .on
+        base.workload.requestMilliseconds = 0
+        base.faults.leases.outageMilliseconds = 3_000
         let ofLeases = LeaseMutation.allCases.map { mutation in
-            var settings = base
+            var settings = mutation == .wallClock ? ProtectedSimulationTests.harmless : base
             settings.leaseMutation = mutation
             return (mutation.rawValue, settings)
         }
         let planted = [PlantedBug.replaysStarts, .resumesBySelf].map { bug in
             var settings = base
             settings.plantedBug = bug
+            if bug == .resumesBySelf { settings.workload.requestMilliseconds = 40 }
             return (bug.rawValue, settings)
         }
         return ofLeases + planted

@@ -6,7 +6,8 @@ extension PoolSimulation {
     func scheduleWork() {
         queue.add(.clientRequest, at: now)
         for kind in FaultKind.allCases { scheduleFault(kind) }
-        LeaseOutages(pool: self).begin()
+        var outages = LeaseOutages(pool: self)
+        outages.begin()
     }
 
     private func scheduleFault(_ kind: FaultKind) {

@@ -17,8 +17,17 @@ struct LeaseChecks {
     private var fences: [ServerID: SessionNumber] = [:]
     /// The machines that ran until a holder paused them, with their servers.
     private var frozen: [VirtualMachineID: ServerID] = [:]
+    /// The placements whose domains a power cut has ended, with the session of that time.
+    private var cutOff: [Placed: SessionNumber] = [:]
     /// The protected machines that should run, as of the entry before the newest one.
     private var wanted: Set<VirtualMachineID> = []
+
+    /// Notes the guests that a power cut ends.
+    mutating func powerFails(on server: SimulatedServer, _ state: PoolState) {
+        for guest in server.runningDomains.compactMap(\.ownership) {
+            cutOff[Placed(server: server.id, machine: guest.machine, epoch: guest.epoch)] = state.servers[server.id]?.session
+        }
+    }
 
     func isFreed(_ guest: DomainOwnership, on server: ServerID) -> Bool {
         freed.contains(Placed(server: server, machine: guest.machine, epoch: guest.epoch))
@@ -30,7 +39,13 @@ struct LeaseChecks {
     mutating func committed(_ command: PoolCommand, _ pool: PoolSimulation) -> (server: ServerID, cause: FenceCause)? {
         let state = pool.checks.reference
         defer { wanted = Set(state.machines.values.lazy.filter(Self.shouldRun).map(\.id)) }
-        if case .machine(.numbered(let machine), let request) = command, Self.endsRun(request) { frozen[machine] = nil }
+        if case .machine(.numbered(let machine), .pause) = command { frozen[machine] = nil }
+        if case .observed(let machine, let server, let session, let epoch, .stopped) = command, wanted.contains(machine),
+            let former = cutOff[Placed(server: server, machine: machine, epoch: epoch)], session > former,
+            state.machines[machine]?.placement == nil
+        {
+            pool.violated("The pool has missed a power cut of server \(server), so it does not start virtual machine \(machine) again.")
+        }
         guard case .lease(let id, _, .fenced) = command, let fence = state.servers[id]?.lease.fence,
             fences.updateValue(fence.session, forKey: id) != fence.session
         else { return nil }
@@ -47,8 +62,6 @@ struct LeaseChecks {
     private static func shouldRun(_ machine: VirtualMachine) -> Bool {
         machine.placement.map { $0.protection == .on && $0.domain == .running && $0.order == nil } ?? false
     }
-
-    private static func endsRun(_ request: MachineRequest) -> Bool { if case .pause = request { true } else { false } }
 
     /// Notes a pause that the holder is about to add.
     mutating func holderPauses(_ number: UInt32, on server: SimulatedServer, _ pool: PoolSimulation) {

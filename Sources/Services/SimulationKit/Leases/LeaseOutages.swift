@@ -5,7 +5,14 @@ import PoolStateMachine
 
 /// Prepares a pool for protection, and injects the random faults that leases are made for.
 struct LeaseOutages {
-    let pool: PoolSimulation
+    private unowned let pool: PoolSimulation
+    /// The outages have random numbers of their own. So a seed keeps its outages when the agent changes.
+    private var random: SplitMix64
+
+    init(pool: PoolSimulation) {
+        self.pool = pool
+        random = SplitMix64(seed: ~pool.settings.seed)
+    }
 
     private var leases: SimulatedLeases { pool.leases }
     private var state: PoolState { pool.checks.reference }
@@ -29,10 +36,10 @@ struct LeaseOutages {
     }
 
     /// Chooses the kind of storage, and begins the outages.
-    func begin() {
-        guard pool.settings.hasHolders, pool.settings.faults.leases.outageMilliseconds > 0 else { return }
-        leases.paths.canBar = pool.random.happens(850_000)
-        leases.paths.failsAtOnce = pool.random.happens(300_000)
+    mutating func begin() {
+        guard pool.settings.hasHolders else { return }
+        leases.paths.canBar = random.happens(850_000)
+        leases.paths.failsAtOnce = random.happens(300_000)
         // The outages need machines to hit. Clients do not know these names, but rules and migrations still reach the machines.
         for number in 0..<pool.settings.servers {
             let definition = pool.definition("protected\(number)")
@@ -40,68 +47,69 @@ struct LeaseOutages {
             pool.submit(.createMachine(definition), to: master)
             pool.submit(.machine(.named(definition.name), .start), to: master)
         }
-        scheduleNext()
+        if pool.settings.faults.leases.outageMilliseconds > 0 { scheduleNext() }
     }
 
-    private func scheduleNext() {
+    private mutating func scheduleNext() {
         let mean = Int64(pool.settings.faults.leases.outageMilliseconds) * 1_000_000
-        // The queue belongs to the simulation, so its events must not keep the simulation alive.
-        leases.later(after: pool.random.nanoseconds(mean / 10...mean * 19 / 10)) { [unowned pool] in
+        leases.later(after: random.nanoseconds(mean / 10...mean * 19 / 10)) { [self] in
             guard !pool.isHealing else { return }
-            LeaseOutages(pool: pool).scheduleNext()
-            LeaseOutages(pool: pool).strike()
+            var (next, this) = (self, self)
+            this.random = SplitMix64(seed: next.random.next())
+            next.scheduleNext()
+            this.strike()
         }
     }
 
     /// Most outages are about as long as a lease, or as the wait before FENCED. Mistakes show at these two instants.
-    private func drawLength() -> Int64 {
+    private mutating func drawLength() -> Int64 {
         let timing = LeaseTiming(leaseMilliseconds: state.settings.availability.leaseMilliseconds)
         let (lease, wait, second) = (timing.lease.wholeNanoseconds, timing.wait.wholeNanoseconds, Int64(1_000_000_000))
         let ranges = [second / 10...lease, lease - second...lease + 2 * second, wait - second...wait + second, wait...2 * wait]
-        return pool.random.nanoseconds(ranges[pool.random.below(ranges.count)])
+        return random.nanoseconds(ranges[random.below(ranges.count)])
     }
 
-    private func strike() {
+    private mutating func strike() {
         let running = pool.serversInOrder.filter(\.isRunning)
         let busy = running.filter { !state.protectedMachines(on: $0.id).isEmpty }
-        guard let victim = pool.random.choice(busy.isEmpty || pool.random.happens(200_000) ? running : busy) else { return }
-        let length = drawLength()
-        switch pool.random.below(16) {
+        let (kind, length) = (random.below(16), drawLength())
+        guard let victim = random.choice(random.happens(200_000) || busy.isEmpty ? running : busy) else { return }
+        switch kind {
         case 0..<7: cutNetworks(around: victim, milliseconds: Int(length / 1_000_000))
         case 7:
             leases.powerOff(victim.id)
             pool.queue.add(.restart(victim.id), at: pool.now + length)
         case 8: leases.stallDomainZero(of: victim, nanoseconds: length)
-        case 9 where pool.random.happens(300_000): leases.holder(of: victim.id)?.give(.stop)
-        case 9: leases.holder(of: victim.id)?.kill(for: pool.random.happens(700_000) ? 100_000_000 : length)
+        case 9 where random.happens(300_000): leases.holder(of: victim.id)?.give(.stop)
+        case 9: leases.holder(of: victim.id)?.kill(for: random.happens(700_000) ? 100_000_000 : length)
         case 10:
-            if pool.random.happens(500_000) { leases.haltAgent(of: victim) } else { pool.crash(victim) }
+            if random.happens(500_000) { leases.haltAgent(of: victim) } else { pool.crash(victim) }
             pool.queue.add(.restart(victim.id), at: pool.now + length)
-        case 11: for server in pool.random.happens(500_000) ? [victim] : running { leases.paths.slowUntil[server.id] = pool.now + length }
+        case 11: for server in random.happens(500_000) ? [victim] : running { leases.paths.slowUntil[server.id] = pool.now + length }
         case 12: leases.holder(of: victim.id)?.stall(until: pool.now + length)
         default:
-            guard let member = pool.random.choice(running.filter { $0.pausedUntil <= pool.now }), let command = command(about: victim.id)
+            guard let member = random.choice(running.filter { $0.pausedUntil <= pool.now }), let command = command(about: victim.id)
             else { return }
             pool.submit(command, to: member)
         }
     }
 
-    private func cutNetworks(around victim: SimulatedServer, milliseconds: Int) {
+    private mutating func cutNetworks(around victim: SimulatedServer, milliseconds: Int) {
         let choices: [SimulatedNetworks] = [.all, .all, .all, .management, .management, .storage, [.management, .guests], .slotReads]
         let everybody = pool.serversInOrder.map(\.id)
-        let half = everybody.filter { $0 == victim.id || pool.random.happens(400_000) }
+        let half = everybody.filter { $0 == victim.id || random.happens(400_000) }
         let groups = [[victim.id], [victim.id], [victim.id], [victim.id], half, everybody]
         pool.report.counts.partitions += 1
-        leases.cut(choices[pool.random.below(choices.count)], of: groups[pool.random.below(groups.count)], milliseconds: milliseconds)
+        leases.cut(choices[random.below(choices.count)], of: groups[random.below(groups.count)], milliseconds: milliseconds)
     }
 
     /// An operator fences a server, or changes the protection of a machine or the use of slots.
-    private func command(about server: ServerID) -> PoolCommand? {
-        switch pool.random.below(8) {
+    private mutating func command(about server: ServerID) -> PoolCommand? {
+        switch random.below(8) {
         case 0..<3: return state.servers[server].map { .server(.numbered(server), .fence($0.session)) }
         case 3..<6:
-            let wish = pool.random.choice(ProtectionWish.allCases)
-            return pool.random.choice(state.machinesInOrder).map { .changeMachine($0.id, MachineChange(protection: wish)) }
+            let wish = random.choice(ProtectionWish.allCases)
+            return random.choice(state.machinesInOrder).map { .changeMachine($0.id, MachineChange(protection: wish)) }
         default: return change(AvailabilityChange(slots: state.settings.availability.slots == nil ? .automatic : .withoutSlots))
         }
     }

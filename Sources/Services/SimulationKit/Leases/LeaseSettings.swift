@@ -31,6 +31,8 @@ package struct LeaseFaults: Hashable, Sendable {
     package var stallMillionths = 3_000
     /// The probability that the holder is killed before one of its effects.
     package var killMillionths = 500
+    /// Whether none of the run's faults is a reason for a freeze or a reset. Each of these is then a violation.
+    package var areHarmless = false
 
     package init() {}
 

@@ -36,6 +36,9 @@ package final class SimulatedLeases {
 
     func record(_ kind: TimelineEntry.Kind, on server: ServerID) {
         timeline.append(TimelineEntry(nanoseconds: pool.now, server: server, kind: kind))
+        if pool.settings.faults.leases.areHarmless, kind == .frozen || kind == .reset {
+            pool.violated("Server \(server) was \(kind) without need.")
+        }
     }
 
     // MARK: Faults
@@ -145,6 +148,7 @@ package final class SimulatedLeases {
     /// Call this before the host loses its domains.
     func powerFails(on server: SimulatedServer) {
         if mutation == .restoredAtBoot { domainsToRestore[server.id] = server.runningDomains.compactMap(\.ownership) }
+        checks.powerFails(on: server, pool.checks.reference)
         holders.removeValue(forKey: server.id)?.end()
         haltedAgents[server.id] = nil
         paths.powerCut(of: server.id)
