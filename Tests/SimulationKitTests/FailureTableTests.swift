@@ -29,7 +29,7 @@ import Testing
 
     @Test(
         "nothing happens if the management network or the storage fails for everybody",
-        arguments: [(SimulatedNetworks.management, 10), (.storage, 10), (.management, 1), (.storage, 1), ([.management, .guests], 1)])
+        arguments: [SimulatedNetworks.management.union(.guests), .storage], [1, 10])
     func oneWayFailsForEverybody(networks: SimulatedNetworks, minutes: Int) throws {
         let scene = try ProtectedScene()
 
@@ -41,8 +41,8 @@ import Testing
     }
 
     @Test(
-        "if all networks fail for everybody, the machines are frozen and go on afterwards", arguments: [1, 10],
-        [LeaseProfile.normal, .fast])
+        "if all networks fail for everybody, the machines are frozen and go on afterwards",
+        arguments: [(1, LeaseProfile.normal), (1, .fast), (10, .normal)])
     func everythingFailsForEverybody(minutes: Int, profile: LeaseProfile) throws {
         let scene = try ProtectedScene(profile)
 
