@@ -23,7 +23,6 @@ import Testing
             #expect(scene.events.allSatisfy { $0.server == server.id || $0.kind == .started(machine) }, "\(scene.events)")
             #expect(scene.pool.report.violations == [])
         }
-        print("TIMES", profile, isMaster, times)
         #expect(times.allSatisfy { $0 <= (profile == .fast ? 8_000 : 15_000) }, "\(times)")
     }
 
@@ -235,7 +234,6 @@ import Testing
         // The answers of the old master that are on their way do not count.
         pool.expect(within: 1_500) { _ in others.allSatisfy { scene.leases.holder(of: $0)?.answeredAt ?? 0 > began + 20_000_000 } }
 
-        print("SCALE", (pool.now - began) / 1_000_000)
         #expect(pool.now - began < Int64(LeaseProfile.fast.milliseconds) * 1_000_000 / 2)
     }
 }

@@ -109,7 +109,7 @@ private enum Repository {
 
         guard !Self.shows(row[3], settings, seed: seed) else { return }
 
-        // Each change of the agent's behaviour changes all runs.
+        // A change of the agent can make a seed miss its mutation.
         let other = (UInt64(1)...200).first { Self.shows(row[3], settings, seed: $0) }
         let found = try #require(other, "no seed up to 200 finds \(name)")
         guard ProcessInfo.processInfo.environment["OVM_WRITE_GOLDEN"] != nil else {

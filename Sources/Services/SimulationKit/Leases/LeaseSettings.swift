@@ -57,7 +57,7 @@ package enum LeaseMutation: String, Hashable, Sendable, CaseIterable {
     case freesUnprotected
     /// The agent unpauses the domains that the holder has frozen.
     case unpausesAfterFreeze
-    /// The holder gets each answer with the time of its arrival. The agent is slow.
+    /// The holder gets each answer with the time of its arrival. The agent sometimes stalls before it passes one on.
     case leaseFromAnswer
     /// The agents read the slots from a cache.
     case cachedSlots
