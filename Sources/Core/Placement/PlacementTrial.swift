@@ -47,9 +47,9 @@ package struct PlacementTrial: Sendable {
     private enum Finding {
         case fits(Fit)
         case breaks(rule: Int)
-        case lacksMemory
-        case lacksProcessors
-        case lacksNetwork(rate: Int, needed: Int, free: Int)
+        case exceedsMemory
+        case exceedsProcessors
+        case exceedsRate(rate: Int, needed: Int, free: Int)
     }
 
     package let candidates: [PlacementCandidate]
@@ -212,9 +212,9 @@ package struct PlacementTrial: Sendable {
                 RuleConflict(
                     rule: ruleNames[rule], kind: rules[rule].isAffinity ? .affinity : .antiAffinity, machine: nil,
                     count: conflicts(with: rule, on: place), server: nil))
-        case .lacksMemory: .notEnoughMemory(needed: Mebibytes(demand.memory), free: Mebibytes(max(0, host.memory - host.usedMemory)))
-        case .lacksProcessors: .notEnoughProcessors(needed: demand.virtualCPUs, free: max(0, host.processors - host.usedProcessors))
-        case .lacksNetwork(let rate, let needed, let free):
+        case .exceedsMemory: .notEnoughMemory(needed: Mebibytes(demand.memory), free: Mebibytes(max(0, host.memory - host.usedMemory)))
+        case .exceedsProcessors: .notEnoughProcessors(needed: demand.virtualCPUs, free: max(0, host.processors - host.usedProcessors))
+        case .exceedsRate(let rate, let needed, let free):
             .notEnoughNetwork(bridge: demand.rates[rate].bridge, needed: KilobitsPerSecond(needed), free: KilobitsPerSecond(free))
         }
     }
@@ -233,9 +233,9 @@ package struct PlacementTrial: Sendable {
         for rule in demand.rules where rules[rule].isHard && conflicts(with: rule, on: place) > 0 { return .breaks(rule: rule) }
         let host = hosts[place]
         let memory = max(0, host.memory - host.usedMemory) - demand.memory
-        guard memory >= 0 else { return .lacksMemory }
+        guard memory >= 0 else { return .exceedsMemory }
         let processors = max(0, host.processors - host.usedProcessors) - demand.virtualCPUs
-        guard processors >= 0 else { return .lacksProcessors }
+        guard processors >= 0 else { return .exceedsProcessors }
         var network = PlacementPlanner.wholeShare
         for index in demand.rates.indices {
             let limits = demand.rates[index].links[place]
@@ -246,7 +246,7 @@ package struct PlacementTrial: Sendable {
                     isGroup == 0
                     ? demand.rates[index].needed : demand.rates.reduce(0) { $1.links[place].group == link ? $0 + $1.needed : $0 }
                 let free = max(0, links[link].speed - links[link].used)
-                guard needed <= free else { return .lacksNetwork(rate: index, needed: needed, free: free) }
+                guard needed <= free else { return .exceedsRate(rate: index, needed: needed, free: free) }
                 network = min(network, PlacementPlanner.share(of: free - needed, in: links[link].speed))
             }
         }
