@@ -17,8 +17,11 @@ struct SettingsRouteTests {
         let answer = try await scene.send("PATCH", path, #"{"overcommitRatio": 6, "voterReplacementSeconds": 3600}"#)
 
         let index = await scene.gateway.state.appliedIndex.number
-        let wanted = PoolSettingsDocument(overcommitRatio: 6, voterLimit: 5, voterReplacementSeconds: 3_600, changedAt: index)
-        #expect(former == PoolSettingsDocument(overcommitRatio: 4, voterLimit: 5, voterReplacementSeconds: 600, changedAt: 0))
+        var wanted = PoolSettingsDocument(overcommitRatio: 6, voterLimit: 5, voterReplacementSeconds: 3_600, changedAt: index)
+        var usual = PoolSettingsDocument(overcommitRatio: 4, voterLimit: 5, voterReplacementSeconds: 600, changedAt: 0)
+        usual.highAvailability = AvailabilitySettingsDocument(isOn: true, leaseSeconds: 10, slots: "auto", slotsPath: nil)
+        wanted.highAvailability = usual.highAvailability
+        #expect(former == usual)
         #expect(answer.status == 200, "\(answer.text)")
         #expect(try answer.document(PoolSettingsDocument.self) == wanted)
         #expect(try await scene.send("GET", path).document(PoolSettingsDocument.self) == wanted)
