@@ -98,6 +98,15 @@ def kill_holder(turn):
 
 
 @fault
+def kill_agent_and_holder(turn):
+    turn.begin()
+    turn.server.end("agent", "holder")
+    turn.server.start("holder")
+    yield turn.long
+    turn.server.start("agent")
+
+
+@fault
 def cut_network(turn):
     turn.begin()
     turn.cut([turn.server], turn.others)
@@ -214,6 +223,9 @@ def cut_everything(turn):
         server.set_storage_cut(True)
     turn.cut_all()
     yield turn.long
+    # The next holder must take over the freeze.
+    turn.server.end("holder")
+    turn.server.start("holder")
     turn.repair()
 
 
