@@ -28,7 +28,7 @@ struct Scene {
     init(
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none, consoles: (any ConsoleGateway)? = nil, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
-        rehearsals: (any RehearsalPlayer)? = nil
+        rehearsals: any RehearsalPlayer = StandInPlayer()
     ) async throws {
         archive = FakeArchive(pool: gateway)
         authority = try CertificateAuthority.create(pool: Self.pool)

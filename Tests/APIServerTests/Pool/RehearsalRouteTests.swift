@@ -5,17 +5,17 @@ import Testing
 
 @testable import APIServer
 
-struct RehearsalRouteTests {
-    private struct Player: RehearsalPlayer {
-        var failure: RehearsalFailure?
+struct StandInPlayer: RehearsalPlayer {
+    var failure: RehearsalFailure?
 
-        func play(_ request: RehearsalRequest, on state: PoolState, _ context: AnswerContext) throws(RehearsalFailure) -> RehearsalDocument
-        {
-            if let failure { throw failure }
-            return RehearsalDocument(steps: [], machines: [], untouchedCount: state.activeServers.count, hasMaster: true, milliseconds: 1)
-        }
+    func play(_ request: RehearsalRequest, on state: PoolState, _ context: AnswerContext) throws(RehearsalFailure) -> RehearsalDocument
+    {
+        if let failure { throw failure }
+        return RehearsalDocument(steps: [], machines: [], untouchedCount: state.activeServers.count, hasMaster: true, milliseconds: 1)
     }
+}
 
+struct RehearsalRouteTests {
     @Test(
         "only a checked fault of somebody who sees the whole pool reaches the simulator",
         arguments: [
@@ -24,14 +24,14 @@ struct RehearsalRouteTests {
             (#"{"cutNetworkSeconds": 601}"#, "admin", 400), (#"{"powerOff": ["alpha"], "keepsStorage": true}"#, "admin", 400),
         ])
     func checks(body: String, account: String, status: Int) async throws {
-        let scene = try await Scene(rehearsals: Player())
+        let scene = try await Scene()
 
         #expect(try await scene.send("POST", "/v1/pool/rehearsal", body, as: account).status == status)
     }
 
     @Test("a busy server asks for a retry")
     func busy() async throws {
-        let scene = try await Scene(rehearsals: Player(failure: .busy))
+        let scene = try await Scene(rehearsals: StandInPlayer(failure: .busy))
 
         #expect(try await scene.send("POST", "/v1/pool/rehearsal", #"{"powerOff": ["alpha"]}"#).status == 429)
     }
