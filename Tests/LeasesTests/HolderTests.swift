@@ -61,6 +61,21 @@ struct HolderTests {
         #expect(server.pauses == [1: 0, 2: 0, 3: 1] && server.status.mayRun)
     }
 
+    @Test("a domain whose protection is switched off during a freeze is thawed before the holder disarms")
+    func thawsUnprotected() {
+        var server = HeldServer.leased()
+        server.elapse(12_000)
+        server.configuration.needsLease = false
+        server.configuration.unprotected.append(UniqueIdentifier(high: 0, low: 1))
+
+        server.configure()
+        server.elapse(2_000)
+        server.answer()
+
+        #expect(server.pauses == [1: 0, 2: 0] && !server.isBarred)
+        #expect(server.timers.isEmpty)
+    }
+
     @Test("beats alone keep the lease, and no two are equal, also after a restart")
     func livesByStorage() {
         var server = HeldServer.leased(hasStorage: true)

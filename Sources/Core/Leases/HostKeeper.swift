@@ -172,6 +172,8 @@ struct HostKeeper: Sendable {
         guard !memory.mayHoldWrites else { return nil }
         // The agent needs the storage to destroy the domains.
         if memory.mayBeBarred, memory.isFenced || protected.isEmpty { return .setBar(false) }
+        // A domain may have lost its protection since it was paused. It still needs the thaw.
+        guard memory.pauses.isEmpty else { return nil }
         return protected.isEmpty && (isStopping || memory.configuration?.needsLease == false) ? .stopTimer(1) : nil
     }
 
