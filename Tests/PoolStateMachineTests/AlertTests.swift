@@ -75,6 +75,19 @@ struct AlertTests {
         #expect(try #require(pool.scene.state.alerts.open.first).cause.since.milliseconds - start < 2_000)
     }
 
+    @Test("a fenced server that is back at once has an alert too")
+    func reportsShortFence() throws {
+        var pool = try WatchedPool()
+
+        pool.report(.fenced(.requested), of: PoolScene.two)
+        pool.scene.open(PoolScene.two, format: 3)
+        pool.pass(2)
+        #expect(pool.codes == [Message.alertServerWasFenced.code])
+        pool.pass(30)
+
+        #expect(pool.open.isEmpty && pool.messages == 2)
+    }
+
     @Test("an alert keeps its number when its kind changes")
     func changesKind() throws {
         var pool = try WatchedPool()

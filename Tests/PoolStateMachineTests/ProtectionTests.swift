@@ -152,12 +152,26 @@ struct ProtectionTests {
         expectRefused(scene.apply(user), .invalidValue)
     }
 
-    @Test("the removal of the slots' repository ends the protection")
+    @Test("the slots' device cannot be released to users afterwards, or be used by a path below it")
+    func guardsDevice() throws {
+        var scene = try PoolScene.protected()
+        scene.change(AvailabilityChange(slots: .device(PoolScene.slotDevice.path)))
+
+        expectRefused(scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: ["/dev/mapper"]))), .invalidValue)
+        let user = try PoolScene.definition(disks: [MachineDisk(PoolScene.slotDevice.path + "/part1", .read)])
+        expectRefused(scene.apply(.createMachine(user)), .invalidValue)
+    }
+
+    @Test("the slots' repository stays while a protected machine runs, and its removal ends the protection")
     func losesSlots() throws {
         var scene = try PoolScene.protected()
         let machine = try scene.runMachine(on: Self.beta)
 
-        scene.apply(.repository(.named(try #require(RepositoryName("main"))), .remove))
+        let removal = PoolCommand.repository(.named(try #require(RepositoryName("main"))), .remove)
+
+        expectRefused(scene.apply(removal), .repositoryInUse)
+        scene.protect(machine, .off)
+        scene.apply(removal)
 
         #expect(scene.state.leaseTerms == nil && scene.protection(of: machine) == .off)
         #expect(scene.state.events.events.last?.message.includes(.protectionOfPoolEnded) == true)

@@ -84,7 +84,7 @@ extension PoolState {
         case .group(let group, let request): try accountTable.carryOut(request, on: group, machines, storage, &context)
 
         case .addRepository(let definition): try storage.addRepository(definition, surroundings, &context)
-        case .repository(let repository, let request): try storage.carryOut(request, on: repository, surroundings, &context)
+        case .repository(let repository, let request): try carryOut(request, on: repository)
         case .createVolume(let definition): try createVolume(definition)
         case .volume(let volume, let request): try storage.carryOut(request, on: volume, surroundings, &context)
         case .createTemplate(let definition): try createTemplate(definition)
@@ -101,6 +101,11 @@ extension PoolState {
         case .setCertificate(let certificate): try setCertificate(certificate)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
         }
+    }
+
+    private mutating func carryOut(_ request: RepositoryRequest, on repository: RepositoryReference) throws(Refused) -> CommandResult {
+        if case .remove = request { try AvailabilityReview(self).approveRemoval(of: repository) }
+        return try storage.carryOut(request, on: repository, surroundings, &context)
     }
 
     // MARK: Accounts

@@ -83,7 +83,11 @@ package final class XenHolderHost: HolderHost {
     /// Looks at the ports of Linux bridges that lead out of the server.
     static func hasGuestNetwork(folder: String = "/sys/class/net") -> Bool {
         let uplinks = SystemFile.names(in: folder, limit: 65_536).filter {
-            !StorageBar.isGuestDevice($0) && SystemFile.exists("\(folder)/\($0)/brport")
+            // `vifname` gives the backend of a guest's interface, and its tap device, any name.
+            let isOfGuest =
+                StorageBar.isGuestDevice($0) || SystemFile.exists("\(folder)/\($0)/tun_flags")
+                || SystemFile.text("\(folder)/\($0)/device/nodename")?.hasPrefix("backend/") == true
+            return !isOfGuest && SystemFile.exists("\(folder)/\($0)/brport")
         }
         return uplinks.isEmpty || uplinks.contains { SystemFile.text("\(folder)/\($0)/carrier") == "1\n" }
     }

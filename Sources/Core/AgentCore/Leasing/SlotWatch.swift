@@ -46,7 +46,7 @@ struct SlotWatch: Sendable {
     private var underWay: (number: UInt64, began: MonotonicInstant, errand: Errand?)?
     private var hasFailed = false
     private var errand: Errand?
-    private var asked: [(number: UInt64, at: MonotonicInstant)] = []
+    private var asked: [(number: UInt64, server: ServerID, at: MonotonicInstant)] = []
     private var helper: (server: ServerID, hasAnswered: Bool)?
 
     /// - Parameter firstNumber: random, so that an answer to an earlier run of this agent is not accepted.
@@ -91,7 +91,7 @@ struct SlotWatch: Sendable {
         guard let server = next ?? demand.helpers.first else { return }
         helper = (server, false)
         let number = makeNumber()
-        asked = asked.suffix(Self.mostAsked - 1) + [(number, now)]
+        asked = asked.suffix(Self.mostAsked - 1) + [(number, server, now)]
         effects.append(.send(.lease(.slotsWanted(number: number, terms: terms.since, orders: demand.orders)), to: server))
     }
 
@@ -117,7 +117,7 @@ struct SlotWatch: Sendable {
 
     /// Takes a helper's read. It lies between this server's request and now.
     mutating func told(_ number: UInt64, _ contents: [SlotContent], by server: ServerID, at now: MonotonicInstant) {
-        guard let position = asked.firstIndex(where: { $0.number == number }) else { return }
+        guard let position = asked.firstIndex(where: { $0.number == number && $0.server == server }) else { return }
         helper = (server, true)
         note(contents, began: asked.remove(at: position).at, at: now)
     }

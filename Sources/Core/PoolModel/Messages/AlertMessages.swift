@@ -30,6 +30,7 @@ extension Message {
     package static let alertServerDead = Message(code: "alert-server-dead")
     package static let alertServerFenced = Message(code: "alert-server-fenced")
     package static let alertServerUnreachable = Message(code: "alert-server-unreachable")
+    package static let alertServerWasFenced = Message(code: "alert-server-was-fenced")
     package static let alertSettingsChanged = Message(code: "alert-settings-changed")
     package static let alertsGoNowhere = Message(code: "alerts-go-nowhere")
     package static let alertsNeedWholePool = Message(code: "alerts-need-whole-pool")

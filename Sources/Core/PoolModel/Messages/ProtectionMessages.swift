@@ -25,6 +25,7 @@ extension Message {
     package static let protectionRefused = Message(code: "protection-refused")
     package static let protectionSet = Message(code: "protection-set")
     package static let renewalChanged = Message(code: "renewal-changed")
+    package static let repositoryHoldsSlots = Message(code: "repository-holds-slots")
     package static let serverCannotBeFenced = Message(code: "server-cannot-be-fenced")
     package static let serverIsFenced = Message(code: "server-is-fenced")
     package static let serverWasFenced = Message(code: "server-was-fenced")

@@ -13,13 +13,18 @@ package struct AlertCauses {
     /// A server that is down by plan, or that has just joined, gets this time.
     private static let plannedAbsence = Duration.seconds(30 * 60)
     private static let failedRebootLifetime = Duration.seconds(24 * 3_600)
+    private static let fenceMemory = Duration.seconds(10)
     private static let mostNames = 8
 
     private let state: PoolState
     private let time: PoolTime
+    private let recentFences: [PoolEvent]
 
     /// - Parameter time: the present time. The pool's own time stands still while nothing changes.
-    package init(_ state: PoolState, at time: PoolTime) { (self.state, self.time) = (state, time) }
+    package init(_ state: PoolState, at time: PoolTime) {
+        (self.state, self.time) = (state, time)
+        recentFences = state.events.newest { $0.time + Self.fenceMemory > time }.filter { $0.kind == PoolEventKind.serverFenced.rawValue }
+    }
 
     /// The findings of the master, in a fixed order.
     ///
@@ -55,8 +60,8 @@ package struct AlertCauses {
 
     /// All the troubles of one server share one subject. The hold times outlast a fence with the normal lease, so a power cut is one message.
     private func finding(of server: Server) -> AlertFinding? {
-        guard !isUp(server) else { return nil }
         let (subject, name) = ("server/\(server.id)", server.name)
+        guard !isUp(server) else { return recentFence(of: server).map { AlertFinding(subject, .critical, $0, hold: .zero) } }
         if server.death != nil { return AlertFinding(subject, .warning, .alertServerDead(server: name), hold: .seconds(20)) }
         let isGoingDown = server.maintenance.isGoingDown || server.lease.fence?.cause == .shutDown
         if let fence = server.lease.fence, !isGoingDown || fence.cause == .storageLost {
@@ -73,6 +78,13 @@ package struct AlertCauses {
         if server.lease.renewal == .storage { return AlertFinding(subject, .warning, .alertAgentDown(server: name), hold: hold) }
         let message: Message = server.isSessionOpen ? .alertServerUnreachable(server: name) : .alertAgentStopped(server: name)
         return AlertFinding(subject, hasMachines ? .critical : .warning, message, hold: hold)
+    }
+
+    /// A fenced server can be back before anybody has looked at the state. Only its event is left then.
+    private func recentFence(of server: Server) -> Message? {
+        let event = recentFences.first { $0.object == server.name.text }
+        guard let event, event.message["cause"] != .text(FenceCause.shutDown.rawValue) else { return nil }
+        return .alertServerWasFenced(server: server.name, event: event.message)
     }
 
     /// A fault of the storage hits all servers at once, so each way has one alert for all of them.

@@ -21,6 +21,18 @@ package struct FailureRoom: Hashable, Sendable {
         return now.machines > before.machines || now.memory > before.memory
     }
 
+    /// Leaves out the machines that did not fit before, so that `cause` names a new one. A machine that has grown counts as new.
+    fileprivate func without(misfitsOf former: FailureRoom) -> FailureRoom {
+        var room = self
+        for place in servers.indices {
+            let known = former.servers.first { $0.server == servers[place].server }?.misfits ?? []
+            let sizes = Dictionary(known.map { ($0.machine, $0.memory) }) { first, _ in first }
+            room.servers[place].misfits.removeAll { sizes[$0.machine] == $0.memory }
+            room.servers[place].hasRoom = room.servers[place].misfits.isEmpty
+        }
+        return room
+    }
+
     private var shortage: (machines: Int, memory: Int) {
         servers.flatMap(\.misfits).reduce((0, 0)) { ($0.0 + 1, $0.1 + $1.memory.count) }
     }
@@ -69,7 +81,8 @@ extension PoolState {
         var changed = self
         guard case .done = changed.apply(entry, at: appliedIndex.next).outcome else { return nil }
         let after = changed.roomForOneFailure()
-        return !after.hasRoom && after.isWorse(than: roomForOneFailure()) ? after : nil
+        guard !after.hasRoom, case let before = roomForOneFailure(), after.isWorse(than: before) else { return nil }
+        return after.without(misfitsOf: before)
     }
 }
 
@@ -116,7 +129,9 @@ extension PoolCommand {
     package var needsAdmission: Bool {
         switch self {
         case .machine(_, .start), .machine(_, .resume): true
-        case .machine(_, .change(let change)): change.memory != nil || change.virtualCPUs != nil || change.configuration != nil
+        case .machine(_, .change(let change)):
+            change.memory != nil || change.virtualCPUs != nil || change.configuration != nil || change.protection != nil
+                || change.preferredServers != nil || !change.addedRules.isEmpty
         case .createMachine(let definition): definition.startsWhenReady
         default: false
         }

@@ -56,6 +56,11 @@ package struct EventHistory: Sendable {
         return merged(from: others.position(after: index), tags.position(after: index), most: most, where: isWanted)
     }
 
+    /// The events that are not about tags, from the newest one back to the first that `isRecent` refuses.
+    func newest(while isRecent: (PoolEvent) -> Bool) -> [PoolEvent] {
+        (0..<others.events.count).reversed().prefix { isRecent(others.events[$0]) }.map { others.events[$0] }
+    }
+
     /// Merges the events from these positions on, in the order of the log.
     private func merged(from other: Int, _ tag: Int, most: Int, where isWanted: (PoolEvent) -> Bool) -> [PoolEvent] {
         var (other, tag) = (other, tag)

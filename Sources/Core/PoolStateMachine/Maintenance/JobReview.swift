@@ -38,7 +38,8 @@ struct JobReview {
         if job.kind == .shutDownServer, !isHeard || !server.maintenance.isShuttingDown {
             return .fail(.wentDownEarly(server: server.name))
         }
-        guard isHeard else { return .wait(silence(of: server.id), limit: Self.silenceLimit) }
+        let isEmptied = job.kind == .evacuate && state.machines(on: server.id).isEmpty
+        guard isHeard || isEmptied else { return .wait(silence(of: server.id), limit: Self.silenceLimit) }
         switch job.stage {
         case .leaving: return departures(from: server, job)
         case .stopping: return stops(on: server, job)

@@ -42,7 +42,9 @@ struct OwnershipReview {
             guard let found = state.tasks[task], let owners = owners(of: found), reach.visibility.sees(owners) else {
                 throw Refused.notFound(task)
             }
-            guard reach.own.sees(owners) else { throw Refused.notAllowed(principal, without: .manager) }
+            // One user must not keep a server from being emptied and patched.
+            let isOfMaintenance = state.maintenanceJobs.contains { $0.running.contains { $0.task == task } }
+            guard reach.own.sees(owners), !isOfMaintenance else { throw Refused.notAllowed(principal, without: .manager) }
         default: break
         }
     }

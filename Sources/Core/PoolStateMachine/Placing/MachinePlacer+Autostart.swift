@@ -127,7 +127,9 @@ extension MachinePlacer {
     ) -> (decision: PlacementDecision, outlook: StartOutlook) {
         let found = decidePlacement(for: machine)
         let able = found.verdicts.filter { if case .score = $0.finding { true } else { false } }
-        let failed = machine.awaitedStart?.failures.map(\.server) ?? []
+        var failed = machine.awaitedStart?.failures.map(\.server) ?? []
+        // A fenced server can be back at once, and may have the same fault again.
+        if machine.awaitedStart?.isFailover == true, let fenced = machine.lastServer { failed.append(fenced) }
         let untried = able.filter { !failed.contains($0.server) }
         let candidates = untried.isEmpty ? able : untried
         guard let best = candidates.first else { return (found, .impossible) }

@@ -29,6 +29,22 @@ struct AvailabilityReview {
         return settings
     }
 
+    /// Only an administrator may move the slots of protected machines, and only while their servers can confirm that.
+    func approveRemoval(of reference: RepositoryReference) throws(Refused) {
+        guard let repository = state.repository(reference), state.leaseTerms?.slots == .repository(repository.place),
+            state.activeServers.contains(where: { !state.protectedMachines(on: $0.id).isEmpty })
+        else { return }
+        throw Refused(.repositoryInUse, .repositoryHoldsSlots(repository: repository.name))
+    }
+
+    /// A guest that could write to the slots could forge beats and orders.
+    func requireUnreleased(_ settings: PoolSettings) throws(Refused) {
+        guard case .device(let path, let identity)? = settings.availability.slots else { return }
+        let paths = [path] + state.activeServers.flatMap { $0.facts?.storageRoots ?? [] }.filter { $0.identity == identity }.map(\.path)
+        guard settings.allowedDiskPaths.contains(where: { root in paths.contains { StoragePath.isAt($0, orBelow: root) } }) else { return }
+        throw Refused(.invalidValue, .slotsAreNoDisk(path: path))
+    }
+
     /// Each server must confirm new terms. The machines of a silent server would lose their protection just when they need it.
     private func requireConfirmingServers() throws(Refused) {
         for server in state.activeServers where !state.protectedMachines(on: server.id).isEmpty {

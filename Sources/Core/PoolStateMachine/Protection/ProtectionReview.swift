@@ -116,12 +116,19 @@ package struct ProtectionReview {
         state.servers.values.lazy.filter { $0.roles.contains(.virtualMachine) && $0.sees(repository.place.identity) }.prefix(2).count == 2
     }
 
+    /// Whether a disk at this path has the slots, also under another name of their device.
+    private func reaches(_ slots: SlotPlace, _ path: String) -> Bool {
+        guard case .device(_, let identity) = slots else { return StoragePath.normalized(path) == slots.path }
+        let names = state.activeServers.flatMap { $0.facts?.storageRoots ?? [] }.filter { $0.identity == identity }.map(\.path)
+        return ([slots.path] + names).contains { StoragePath.isAt(path, orBelow: $0) }
+    }
+
     /// Refuses a new or changed machine that must be protected and cannot be, or that would write over the slots.
     ///
     /// - Parameter volumes: the volumes that are created with the machine.
     func check(_ machine: VirtualMachine, replacing former: VirtualMachine?, creating volumes: [VolumeDefinition] = []) throws(Refused) {
         let added = machine.requirements.disks.added(to: former?.requirements.disks ?? []).map(\.path)
-        if let slots = state.settings.availability.slots, added.contains(where: { StoragePath.normalized($0) == slots.path }) {
+        if let slots = state.settings.availability.slots, added.contains(where: { reaches(slots, $0) }) {
             throw Refused(.invalidValue, .slotsAreNoDisk(path: slots.path))
         }
         guard machine.protection == .on else { return }

@@ -21,6 +21,7 @@ struct SettingsReview {
         settings.voterReplacement = change.voterReplacement ?? settings.voterReplacement
         settings.allowedDiskPaths = Self.paths(
             settings.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
+        if !change.allowedDiskPaths.isEmpty { try AvailabilityReview(state).requireUnreleased(settings) }
         return settings
     }
 

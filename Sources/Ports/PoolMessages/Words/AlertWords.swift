@@ -101,13 +101,16 @@ enum AlertWords {
         """,
         .alertServerFenced: """
         Server {server} was fenced{cause=lease-ended?, because its lease ended}{cause=requested? on request}{cause=network-lost?, because \
-        it lost its networks}{cause=storage-lost?, because it lost a repository}. {machines?The pool starts its protected machines \
-        ({machines}) on other servers.|It had no protected machines.} => Check its power, its network and its storage. The server returns \
+        it lost its networks}{cause=storage-lost?, because it lost a repository}. {machines?Its protected machines ({machines}) \
+        start on other servers, unless they were paused.|It had no protected machines.} => Check its power, its network and its storage. The server returns \
         by itself after a boot.[ `ovm server show {server}` has the details.]{@server-show {server}}
         """,
         .alertServerUnreachable: """
         Server {server} is unreachable. The state of its virtual machines is unknown. => Check its power, its network and its agent. If \
         you have seen that the server is off, declare it dead[: `ovm server declare-dead {server}`].{@server-show {server}}
+        """,
+        .alertServerWasFenced: """
+        {event} The server is back. => Find the cause in its journal.[ `ovm server show {server}` has the details.]{@server-show {server}}
         """,
         .alertSettingsChanged: "The settings for alerts were changed. {ways?The pool sends alerts by {ways:and}|The pool sends no alerts}.",
         .alertsGoNowhere: """

@@ -29,7 +29,9 @@ enum CapacityWords {
         `ovm server ls` shows the voters.]
         """,
         .noOtherServerIsAllowed: "No other server is active, or its preferred servers exclude the active ones.",
-        .roomIsLacking: "{cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool room` shows each server.]",
+        .roomIsLacking: """
+        {cause} => Stop or shrink virtual machines, allow them more servers, or add a server.[ `ovm pool room` shows each server.]
+        """,
         .roomWasTaken: """
         The pool now lacks room for the failure of one server. {cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool \
         room` shows each server.]

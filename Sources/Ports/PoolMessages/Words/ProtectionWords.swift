@@ -59,6 +59,10 @@ enum ProtectionWords {
         .protectionRefused: "Virtual machine {vm} cannot be protected. {reason}",
         .protectionSet: "Its protection is now set to {wish}.",
         .renewalChanged: "Server {server} {renewal:renewal}.",
+        .repositoryHoldsSlots: """
+        Repository "{repository}" cannot be removed, because protected virtual machines need the slots in it. => An administrator can move \
+        the slots to other shared storage[: `ovm pool set --ha-slots REPOSITORY`].
+        """,
         .serverCannotBeFenced: """
         Server {server} has opened a new session in the meantime, so it was not fenced. => Check the server's current status[: `ovm \
         server show {server}`].{@server-show {server}}

@@ -17,7 +17,7 @@ package final class Rehearsal {
     private var master: ServerID?
     private var fenced: Set<ServerID>
     private var poweredOff: [ServerID] = []
-    /// The server of each machine that runs before the fault.
+    /// The server of each machine that runs or is paused before the fault.
     private let homes: [VirtualMachineID: ServerID]
     private var timeline: RehearsalTimeline
     private let start: Int64
@@ -40,7 +40,7 @@ package final class Rehearsal {
         self.master = pool.master?.id
         fenced = Set(state.activeServers.filter { $0.lease.fence != nil }.map(\.id))
         let guests = pool.serversInOrder.flatMap { server in
-            server.runningDomains.compactMap { $0.ownership.map { ($0.machine, server.id) } }
+            server.host.domainReports.compactMap { $0.ownership.map { ($0.machine, server.id) } }
         }
         homes = Dictionary(guests) { first, _ in first }
         timeline = RehearsalTimeline(running: homes, namesOf: real)
