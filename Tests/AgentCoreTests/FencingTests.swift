@@ -129,7 +129,9 @@ struct FencingTests {
         #expect(scene.fences.isEmpty)
     }
 
-    @Test("\"ended\" of another generation or session does not shorten the wait", arguments: [true, false])
+    @Test(
+        "\"ended\" of another session does not shorten the wait, and a beat of another generation proves no silence",
+        arguments: [true, false])
     func foreignEnded(isOtherGeneration: Bool) throws {
         let (scene, server, _) = try Self.scene()
         let record = try scene.record(of: server)
@@ -141,8 +143,9 @@ struct FencingTests {
                 owner: SlotOwner(pool: AgentScene.pool, generation: generation, server: server.id),
                 session: isOtherGeneration ? record.session : SessionNumber(1), boot: server.boot, counter: 0, terms: 0, logIndex: .zero,
                 isEnded: true))
+        scene.elapse(Self.wait + .seconds(3))
 
-        #expect(try Self.fence(of: server, in: scene).at - start >= Self.wait)
+        #expect(scene.fences[server.id].map { $0.at - start >= Self.wait } == (isOtherGeneration ? nil : true))
     }
 
     @Test("the master waits a minute longer if more than a third fall silent, also after one of them is back")

@@ -91,4 +91,16 @@ struct FenceTests {
 
         #expect(scene.state.servers[Self.beta]?.lease.order == .requested && scene.protection(of: machine) == .on)
     }
+
+    @Test("a recovered pool protects nothing, and FENCED frees no machine of a server that was left out")
+    func sparesLeftOut() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runFreely(on: Self.beta)
+
+        scene.apply(.recoverPool(without: [Self.beta, PoolScene.three]), by: .master(PoolScene.one))
+
+        expectRefused(scene.fence(Self.beta), .staleSession)
+        #expect(scene.state.protection.obstacleOfPool?.code == Message.protectionNeedsVoters.code)
+        #expect(scene.state.machines[machine]?.placement?.server == Self.beta && scene.protection(of: machine) == .off)
+    }
 }

@@ -70,8 +70,10 @@ struct FenceJudge: Sendable {
 
     mutating func fenceAppended(for id: ServerID, at index: LogIndex) { appended[id] = index }
 
+    /// A server that `ovm pool recover` has left out may get its lease from a master of the former generation.
     private func isOpenToFencing(_ server: Server, _ state: PoolState) -> Bool {
-        !server.isRemoved && server.death == nil && server.lease.fence == nil && appended[server.id] ?? .zero <= state.appliedIndex
+        !server.isRemoved && !server.mustJoinAgain && server.death == nil && server.lease.fence == nil
+            && appended[server.id] ?? .zero <= state.appliedIndex
     }
 
     /// A new watch begins with a full wait. So the election, a HELLO and new terms all count as an answer.
@@ -101,7 +103,7 @@ struct FenceJudge: Sendable {
         var verdict = Verdict()
         let delayed = delayMassSilence(among: servers, of: active.count, slots, at: now).compactMap { state.servers[$0]?.name }
         if !delayed.isEmpty { verdict.notices.append(.fencingDelayed(servers: delayed, seconds: Self.massDelay.components.seconds)) }
-        for server in servers where watches[server.id]?.isEnded == true || hasLapsed(server, state, terms, slots, at: now, &verdict) {
+        for server in servers where watches[server.id]?.isEnded == true || hasLapsed(server, own, state, terms, slots, at: now, &verdict) {
             verdict.fenced.append(
                 (server.id, server.session, server.lease.order ?? (server.maintenance.isGoingDown ? .shutDown : .leaseEnded)))
         }
@@ -110,7 +112,8 @@ struct FenceJudge: Sendable {
 
     /// Whether the server's lease has certainly ended, and FENCED would free a machine or end an order.
     private mutating func hasLapsed(
-        _ server: Server, _ state: PoolState, _ terms: LeaseTerms, _ slots: SlotWatch, at now: MonotonicInstant, _ verdict: inout Verdict
+        _ server: Server, _ own: AgentIdentity, _ state: PoolState, _ terms: LeaseTerms, _ slots: SlotWatch, at now: MonotonicInstant,
+        _ verdict: inout Verdict
     ) -> Bool {
         guard let watch = watches[server.id] else { return false }
         let silentSince = lastRenewal(of: server, watch, slots)
@@ -121,7 +124,7 @@ struct FenceJudge: Sendable {
         }
         guard server.lease.order != nil || !state.protectedMachines(on: server.id).isEmpty else { return false }
         guard let place = terms.slots else { return true }
-        if slots.hasRead(since: end), Self.isWritten(slots.content(of: server.lease.slot), by: server) { return true }
+        if slots.hasRead(since: end), Self.isWritten(slots.content(of: server.lease.slot), by: server, own) { return true }
         verdict.readSince = max(verdict.readSince ?? end, end)
         if now - end >= Self.silence, watch.reportedSilence != silentSince {
             watches[server.id]?.reportedSilence = silentSince
@@ -131,10 +134,11 @@ struct FenceJudge: Sendable {
     }
 
     /// Whether the slot shows that the server writes to this storage. If its beats go to other storage, an unchanged slot proves nothing.
-    private static func isWritten(_ content: SlotContent, by server: Server) -> Bool {
+    /// Nor does a beat of another generation, because another master answers that server.
+    private static func isWritten(_ content: SlotContent, by server: Server, _ own: AgentIdentity) -> Bool {
         switch content {
         case .empty: false
-        case .beat(let beat): beat.owner.server == server.id && beat.boot == server.boot
+        case .beat(let beat): beat.owner == own.slotOwner(server.id) && beat.boot == server.boot
         // A power cut may tear the last beat.
         case .damaged: true
         }

@@ -15,7 +15,10 @@ enum LeaseCommands {
         case .holder(let holder): take(holder, of: try state.serverTable.server(id, in: session), &state)
         case .renewal(let renewal): take(renewal, of: server, &state)
         case .ordered(let cause): order(server, cause, &state)
-        case .fenced(let cause): fence(server, in: boot, cause, &state)
+        case .fenced(let cause):
+            // A master of the former generation may still renew the lease of a server that was left out.
+            guard !server.mustJoinAgain else { throw Refused(.staleSession, state.directory[id].remedyOfSilence) }
+            fence(server, in: boot, cause, &state)
         }
         return .none
     }

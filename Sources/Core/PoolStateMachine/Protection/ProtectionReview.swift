@@ -29,7 +29,7 @@ package struct ProtectionReview {
     package var obstacleOfPool: Message? {
         if let refusal = state.refusal(ofFormat: Self.format) { return refusal.message }
         guard state.settings.availability.isOn else { return .availabilityIsOff }
-        let servers = state.servers.values.count { !$0.isRemoved }
+        let servers = state.servers.values.count { !$0.isRemoved && !$0.mustJoinAgain }
         let voters = state.settings.voters.isEmpty ? min(servers, state.settings.voterLimit) : state.settings.voters.count
         guard voters >= Self.leastVoters else { return .protectionNeedsVoters(count: voters, limited: servers >= Self.leastVoters) }
         return terms == nil ? .protectionNeedsSlots : nil
