@@ -231,4 +231,45 @@ struct FencingTests {
 
         #expect(try scene.record(of: server).death == nil)
     }
+
+    @Test("new terms wait for a server that has just fallen silent, so they do not cancel its failover", arguments: [true, false])
+    func termsAfterPowerCut(isForwarded: Bool) throws {
+        let (scene, server, machine) = try Self.scene()
+        let terms = try scene.state().leaseTerms
+        server.powerOff()
+        scene.elapse(.milliseconds(1_200))
+        scene.expectsRefusal = true
+        let change = PoolCommand.changeSettings(PoolSettingsChange(availability: AvailabilityChange(leaseMilliseconds: 4_000)))
+        let asked = try isForwarded ? scene.followers()[0] : scene.master()
+        scene.step(.submit(ClientRequestID(1_000), change, principal: AgentScene.admin, reason: "", idempotency: nil), on: asked)
+        _ = try Self.fence(of: server, in: scene)
+
+        #expect(try scene.state().leaseTerms == terms)
+        try scene.elapse { try $0.state().machines[machine].map { $0.status == .running && $0.placement?.server != server.id } == true }
+    }
+
+    @Test("a server that obeys an order after high availability was switched off thaws in a new session")
+    func orderWithoutLeases() throws {
+        let (scene, server, machine) = try Self.scene()
+        let session = try scene.record(of: server).session
+        try scene.submit(.changeSettings(PoolSettingsChange(availability: AvailabilityChange(isOn: false))))
+        scene.hold(.command(HolderCommand(number: 1, .end(session))), on: server)
+        scene.elapse(.seconds(5))
+
+        #expect(scene.fences.isEmpty && server.running == 1 && server.status?.isFrozen == false)
+        #expect(try scene.state().machines[machine]?.placement?.server == server.id)
+    }
+
+    @Test("an order that the log no longer has ends in FENCED, and the machine runs again")
+    func cancelledOrder() throws {
+        let (scene, server, machine) = try Self.scene()
+        let record = try scene.record(of: server)
+        let owner = SlotOwner(pool: AgentScene.pool, generation: .first, server: server.id)
+        scene.orders[try #require(record.lease.slot)] = SlotOrder(owner: owner, session: record.session)
+        _ = try Self.fence(of: server, in: scene)
+        scene.elapse(.seconds(5))
+
+        #expect(try scene.state().machines[machine]?.status == .running)
+        #expect(scene.servers.map(\.running).reduce(0, +) == 1 && server.status?.isFrozen == false)
+    }
 }

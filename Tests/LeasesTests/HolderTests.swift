@@ -76,6 +76,24 @@ struct HolderTests {
         #expect(server.timers.isEmpty)
     }
 
+    @Test("after an order, a pool without leases thaws only in a new session", arguments: [UnfinishedWrites.none, .barrable])
+    func thawsWithoutLeases(writes: UnfinishedWrites) {
+        var server = HeldServer.leased(hasStorage: true)
+        (server.writes, server.order) = (writes, SlotOrder(owner: HeldServer.owner, session: SessionNumber(1)))
+        server.elapse(3_000)
+        (server.configuration.terms, server.configuration.needsLease) = (nil, false)
+        server.configuration.unprotected.append(UniqueIdentifier(high: 0, low: 1))
+        server.configure()
+        server.elapse(20_000)
+        #expect(server.pauses[1] == 2 && server.status.isEnded && !server.isReset)
+
+        server.configuration.session = SessionNumber(2)
+        server.configure()
+        server.elapse(2_000)
+
+        #expect(server.pauses == [1: 0, 2: 0] && !server.isBarred && server.timers.isEmpty)
+    }
+
     @Test("beats alone keep the lease, and no two are equal, also after a restart")
     func livesByStorage() {
         var server = HeldServer.leased(hasStorage: true)

@@ -55,6 +55,10 @@ extension Agent {
     /// The format never falls. So a command that passes this check is also safe at its later place in the log.
     private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: command.minimumFormat) }
 
+    private func mustWait(_ entry: PoolEntry) -> Bool {
+        duties.postpones(entry.command, state, as: identity.server, settings.raft, at: now.monotonic)
+    }
+
     /// Makes Raft's input for an entry that this master received from `server`.
     private mutating func proposal(_ entry: PoolEntry, from server: ServerID, token: RaftToken, _ effects: inout [AgentEffect]) -> RaftInput
     {
@@ -69,7 +73,11 @@ extension Agent {
         guard let entry = requests.writes[sequence]?.entry else { return }
         requests.writes[sequence]?.retryAt = nil
         let status = raft.status
-        if status.role == .leader {
+        if status.role == .leader, mustWait(entry) {
+            let retry = now.monotonic + settings.requestRetry
+            requests.writes[sequence]?.retryAt = retry
+            requests.schedule(retry)
+        } else if status.role == .leader {
             requests.writes[sequence]?.wasSent = true
             let token = requests.makeToken()
             requests.proposals[token] = sequence
@@ -109,7 +117,7 @@ extension Agent {
     /// Handles a command that another member has forwarded. This agent proposes it, if it leads.
     mutating func forwarded(_ entry: PoolEntry, from sender: ServerID, _ effects: inout [AgentEffect]) {
         // A new leader may not have applied the entry that raised the format yet. The sender tries again.
-        guard raft.status.role == .leader, refusal(ofFormat: entry.command) == nil else {
+        guard raft.status.role == .leader, refusal(ofFormat: entry.command) == nil, !mustWait(entry) else {
             effects.append(.send(.forwardRefused(entry.request, leader: raft.status.leader), to: sender))
             return
         }

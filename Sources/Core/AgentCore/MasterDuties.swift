@@ -40,6 +40,19 @@ struct MasterDuties: Sendable {
         let since = max(lastHeard[server] ?? .zero, masterSince ?? instant)
         return instant - since
     }
+
+    /// Whether a change of the leases must wait, because a server with protected machines may have failed just now.
+    ///
+    /// New terms would end the protection of its machines. The wait ends when the server answers, or when the log shows it as unreachable.
+    /// Then the state machine refuses the change.
+    func postpones(_ command: PoolCommand, _ state: PoolState, as own: ServerID, _ raft: RaftSettings, at now: MonotonicInstant) -> Bool {
+        guard case .changeSettings(let change) = command, let wanted = change.availability, wanted.isOn != false else { return false }
+        return state.activeServers.contains { server in
+            guard server.id != own, server.isSessionOpen, server.isReachable else { return false }
+            let isRecent = lastHeard[server.id].map { now - $0 < raft.heartbeatInterval * 4 } ?? false
+            return !isRecent && !state.protectedMachines(on: server.id).isEmpty
+        }
+    }
 }
 
 extension Agent {
