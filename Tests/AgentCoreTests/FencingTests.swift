@@ -248,12 +248,17 @@ struct FencingTests {
         try scene.elapse { try $0.state().machines[machine].map { $0.status == .running && $0.placement?.server != server.id } == true }
     }
 
-    @Test("a server that obeys an order after high availability was switched off thaws in a new session")
+    @Test("if high availability is switched off between an order and FENCED, the server thaws in a new session")
     func orderWithoutLeases() throws {
         let (scene, server, machine) = try Self.scene()
         let session = try scene.record(of: server).session
-        try scene.submit(.changeSettings(PoolSettingsChange(availability: AvailabilityChange(isOn: false))))
+        (server.reportsToAgent, server.writesSlots) = (false, false)
         scene.hold(.command(HolderCommand(number: 1, .end(session))), on: server)
+        scene.settle()
+        try #require(server.running == 0)
+
+        try scene.submit(.changeSettings(PoolSettingsChange(availability: AvailabilityChange(isOn: false))))
+        server.reportsToAgent = true
         scene.elapse(.seconds(5))
 
         #expect(scene.fences.isEmpty && server.running == 1 && server.status?.isFrozen == false)

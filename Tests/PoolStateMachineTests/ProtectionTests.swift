@@ -189,4 +189,18 @@ struct ProtectionTests {
 
         #expect(scene.state.machines[machine]?.waitsForStart == hasSlots)
     }
+
+    @Test("the pool promises no restart while no holder reaches the slots")
+    func admitsLostSlots() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+
+        for server in scene.state.activeServers {
+            #expect(scene.state.protection.obstacleToFencing == nil)
+            let report = HolderReport(state: .ready, seesSlots: false, asOf: scene.state.appliedIndex)
+            scene.apply(.lease(server: server.id, session: server.session, .holder(report)), by: .server(server.id))
+        }
+
+        #expect(scene.state.protection.obstacleToFencing?.code == Message.slotsUnusable.code && scene.protection(of: machine) == .on)
+    }
 }

@@ -35,6 +35,18 @@ package struct ProtectionReview {
         return terms == nil ? .protectionNeedsSlots : nil
     }
 
+    /// The reason why the pool would fence no failed server, although machines are protected. It ends no protection.
+    package var obstacleToFencing: Message? {
+        guard let slots = terms?.slots else { return nil }
+        let servers = state.activeServers
+        let holders = servers.filter { $0.isSessionOpen && $0.isReachable && $0.lease.holder.state == .ready }
+        guard !holders.isEmpty, !holders.contains(where: \.lease.holder.seesSlots),
+            servers.contains(where: { !machines(on: $0.id).isEmpty })
+        else { return nil }
+        let isDevice = if case .device = slots { true } else { false }
+        return .slotsUnusable(path: slots.path, device: isDevice)
+    }
+
     // MARK: Servers
 
     /// The reason why a server cannot begin to protect a machine. Nil if it can.

@@ -7,6 +7,9 @@ extension PoolView {
     /// The reason why the pool protects no machine. Nil if it meets the conditions.
     package var obstacleToProtection: Message? { state.protection.obstacleOfPool }
 
+    /// The reason why the pool would fence no failed server, although machines are protected. Nil if there is none.
+    package var obstacleToFencing: Message? { state.protection.obstacleToFencing }
+
     /// The reason why a server cannot begin to protect a machine. Nil if it can.
     package func obstacleToProtection(on server: Server) -> Message? { state.protection.obstacle(on: server) }
 

@@ -11,7 +11,7 @@ package struct RoomDocument: APIObject {
     package static let schema = SchemaNotes(
         "Room", "Whether any one server may fail.",
         [
-            Field("mayFail", "Whether both `hasRoom` and `keepsMajority` are true."),
+            Field("mayFail", "Whether `hasRoom` and `keepsMajority` are true, and the slots of protected machines work."),
             Field("hasRoom", "Whether the protected virtual machines of each server would fit on the other servers."),
             Field("keepsMajority", "Whether a majority of the voters would remain after the failure of any one server."),
             Field("findings", "The reasons why a server may not fail. Empty if `mayFail` is true."),

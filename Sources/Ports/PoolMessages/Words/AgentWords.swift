@@ -61,8 +61,9 @@ enum AgentWords {
         fences them.
         """,
         .fencingNeedsSlots: """
-        Server {server} is silent, but the master cannot fence it, because no server can read its lease in {path}. Repair that storage. \
-        If you have seen that the server is off, run `ovm server declare-dead {server}`.
+        Server {server} is silent, but the master cannot fence it, because no server finds its last beat in {path}. The storage is \
+        away, or the slots were deleted or damaged. Only the return of the same slots helps. If you have seen that the server is off, \
+        run `ovm server declare-dead {server}`.
         """,
         .formatTooNew: """
         The pool uses data format {formatVersion}, but this agent supports only formats up to {supported}. Install the newest agent \

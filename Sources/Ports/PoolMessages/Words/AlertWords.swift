@@ -28,7 +28,7 @@ enum AlertWords {
         .alertLeaseWithoutStorage: """
         {count>1?These servers renew their leases|This server renews its lease} only through the master: {servers}{rest? and {rest} \
         more}. A fault of the network or of the agent would freeze the protected machines there. => Check the shared storage, and the \
-        lease holder[: `ovm doctor` on the server].
+        lease holder[: `ovm doctor` on the server]. If the holder's journal reports foreign data in the file .ovm-leases, delete that file.
         """,
         .alertLoginIncomplete: """
         A login needs a mail server, a user and a password. Another server or user needs the password again. => Give all three[: `ovm \

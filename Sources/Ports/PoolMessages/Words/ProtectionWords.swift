@@ -25,7 +25,10 @@ enum ProtectionWords {
         holder of server {server} does not run|The lease holder of server {server} cannot set the watchdog}}.
         """,
         .holderMissing: "The lease holder does not run on server {server}. => Start it there: `systemctl start ovm-lease-holder`.",
-        .holderWithoutSlots: "Server {server} cannot write to the slots in {path}. => Mount or connect that storage on {server}.",
+        .holderWithoutSlots: """
+        Server {server} cannot write to the slots in {path}. => Mount or connect that storage on {server}. If it is there, the slots may \
+        be damaged: `journalctl -u ovm-lease-holder` names the cause.
+        """,
         .holderWithoutWatchdog: """
         The lease holder of server {server} cannot set Xen's watchdog. => Another program may use the watchdog. To see the cause, \
         run `journalctl -u ovm-lease-holder` there.
@@ -39,7 +42,8 @@ enum ProtectionWords {
         """,
         .protectedServerLost: """
         Server {server} is unreachable. The virtual machine may still run there. If the server stops renewing its lease, the pool starts \
-        the machine on another server. => [`ovm server show {server}` shows the lease.]{@server-show {server}}
+        the machine on another server. That needs the server's last beat in the slots. => If the server is off, and the machine still \
+        waits after two minutes, declare the server dead. [`ovm server show {server}` shows the lease.]{@server-show {server}}
         """,
         .protectionAwaited: "Server {server} has not confirmed the protection yet.",
         .protectionEnded: "Virtual machine {vm} is no longer protected. {reason}",
@@ -91,6 +95,11 @@ enum ProtectionWords {
         .slotsChanged: """
         {path?The servers now renew their leases in {path}|{wanted?The pool has no place for the slots of its leases now|The pool now \
         protects virtual machines without slots}}.
+        """,
+        .slotsUnusable: """
+        No server can use the slots in {path}, so the pool would not restart the machines of a failed server. => Mount or connect that \
+        storage. If `journalctl -u ovm-lease-holder` reports foreign data, {device?name another disk[: `ovm pool set --ha-slots \
+        DEVICE`]|delete that file. The servers then make a new one}.
         """,
         .termsChangeMustWait: """
         The leases cannot be changed now, because server {server} has protected virtual machines and {ordered?is being fenced|does not \

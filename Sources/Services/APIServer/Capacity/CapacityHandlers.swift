@@ -78,9 +78,10 @@ extension RoomDocument {
                     MisfitDocument(name: $0.name.text, memoryMiB: $0.memory.count, cause: $0.reason.words)
                 })
         }
+        let slots = state.obstacleToFencing
         self.init(
-            mayFail: room.hasRoom && needed.isEmpty, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
-            findings: [needed.isEmpty ? nil : majority, room.message].compactMap { $0.map(FindingDocument.init) }, servers: servers,
+            mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
+            findings: [needed.isEmpty ? nil : majority, slots, room.message].compactMap { $0.map(FindingDocument.init) }, servers: servers,
             checkedAt: index.number)
     }
 }

@@ -17,7 +17,7 @@ enum PoolMetrics {
         return [
             MetricTable(time, Double(state.poolTime.milliseconds) / 1_000), MetricTable(eventsKept, state.eventCount),
             MetricTable(eventsDropped, state.eventsDroppedUpTo.number), MetricTable(rules, state.rules.count), tasks,
-            MetricTable(availability, state.obstacleToProtection == nil ? 1 : 0),
+            MetricTable(availability, state.obstacleToProtection == nil && state.obstacleToFencing == nil ? 1 : 0),
         ]
     }
 

@@ -45,7 +45,7 @@ extension PoolView {
 
 extension AvailabilityDocument {
     init(_ state: PoolView) {
-        let obstacle = state.obstacleToProtection?.shown
+        let obstacle = (state.obstacleToProtection ?? state.obstacleToFencing)?.shown
         let servers = state.activeServers.map(\.id)
         let protected = servers.reduce(0) { $0 + state.countProtected(on: $1) }
         self.init(
