@@ -4,6 +4,7 @@ import Leases
 import PoolMessages
 package import PoolModel
 package import PoolStateMachine
+import SimulatedHost
 
 /// Plays a fault on a simulated copy of a real pool. The same state and the same fault give the same result.
 package final class Rehearsal {
