@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# run.sh FOLDER: runs all tests of the program that `swift build --product ovmPackageTests` made in FOLDER, and the browser tests if
+# run.sh FOLDER: runs all tests in FOLDER/ovmPackageTests.xctest with the program FOLDER/ovm. It also runs the browser tests if
 # `make deps-web` has installed a browser.
 #
 # Three processes share the work, beside the browser. The first has the tests that only compute. The second has those that mostly wait, for
 # example until a command gives up. The third has all others: they start programs or measure time, so they run one after the other.
 set -uo pipefail
 tests=${1:?FOLDER}/ovmPackageTests.xctest
-computing='^(RaftCore|PoolModel|PoolStateMachine|Placement|AgentCore|VMConfigFile|SimulationKit|WireFormat|SQLiteStorage|OpenSSLTransport|DiskImages|Tidy)Tests\.'
-waiting='^EndToEndTests\.(ExitStatus|Waiting|Help|Completion|FailingSync|LostMajority|PoolRecovery|DeclareDead|Demo|Authority|JoinRefusal|DeadHost|Member|RemovedServer|CertificateRenewal)Tests'
+computing='^(RaftCore|PoolModel|PoolStateMachine|Placement|AgentCore|VMConfigFile|SimulationKit|WireFormat|SQLiteStorage|OpenSSLTransport|DiskImages|Leases|Tidy)Tests\.'
+waiting='^EndToEndTests\.(ExitStatus|Waiting|Help|Completion|FailingSync|LostMajority|PoolRecovery|DeclareDead|Demo|Authority|JoinRefusal|DeadHost|Member|RemovedServer|CertificateRenewal|Maintenance|PowerCut|Witness)Tests'
 
 not_tested=${OVM_NOT_TESTED:-/dev/null}
 logs=$(mktemp -d)
