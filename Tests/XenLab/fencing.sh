@@ -35,7 +35,7 @@ links() { for id in "${@:3}"; do ./boot.sh "$1" "$2" "$id"; done; }
 # install_units SERVER: the units of the package, with their logs in files. There is no journal.
 install_units() {
   ./run-binary.sh --copy-only "$1" "$program"
-  cat > "$SHARE/at-boot" <<BOOT
+  cat > "$SHARE/at-boot.$1" <<BOOT
 . /host/guests.sh
 cp /host/units/*.service /etc/systemd/system/
 ln -sf /disk/bin/ovm /usr/bin/ovm
@@ -47,7 +47,7 @@ mount_nfs $nas
 mkdir -p /etc/systemd/system/multi-user.target.wants
 [ ! -e /var/lib/ovm/agent.json ] || ln -sf ../ovm-agent.service /etc/systemd/system/multi-user.target.wants/
 BOOT
-  in_dom0 "-$1" "cp /host/at-boot /disk; bash /disk/at-boot; until_true $PATIENCE systemctl daemon-reload"
+  in_dom0 "-$1" "cp /host/at-boot.$1 /disk/at-boot; bash /disk/at-boot; until_true $PATIENCE systemctl daemon-reload"
 }
 start_agent() {
   in_dom0 "-$1" "sync; systemctl start ovm-agent"
@@ -98,7 +98,7 @@ is_reset() {
 mkdir -p "$SHARE/units"
 cp ../../Deploy/ovm-*.service "$SHARE/units/"
 needs "four servers boot" './boot.sh up 4; in_dom0 -$nas serve_nfs'
-needs "the units are installed" 'for id in $members; do install_units $id; done'
+needs "the units are installed" 'install_units 1; install_units 2 & second=$!; install_units 3; wait $second'
 needs "a pool is created" 'found; start_agent 1'
 needs "two servers join" 'joins 2; joins 3; pool_file'
 needs "the pool gets NFS and leases" 'pool storage add /nfs --name nas; pool pool set --ha-lease "$LEASE" --ha-slots nas'
