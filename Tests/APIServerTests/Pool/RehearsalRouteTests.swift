@@ -8,8 +8,7 @@ import Testing
 struct StandInPlayer: RehearsalPlayer {
     var failure: RehearsalFailure?
 
-    func play(_ request: RehearsalRequest, on state: PoolState, _ context: AnswerContext) throws(RehearsalFailure) -> RehearsalDocument
-    {
+    func play(_ request: RehearsalRequest, on state: PoolState, _ context: AnswerContext) throws(RehearsalFailure) -> RehearsalDocument {
         if let failure { throw failure }
         return RehearsalDocument(steps: [], machines: [], untouchedCount: state.activeServers.count, hasMaster: true, milliseconds: 1)
     }
