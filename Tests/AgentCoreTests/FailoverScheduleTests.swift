@@ -48,7 +48,8 @@ struct FailoverScheduleTests {
     func startsAtOnce() throws {
         let machines = [(1, 900_000), (2, 100), (2, 200), (2, 300), (2, 400), (2, 500), (3, 100)]
 
-        #expect(Self.proposals(try Self.state(machines, Self.failover())) == [6, 5, 4, 3])
+        // The first server is the fenced one. It is back, but gets none of its machines.
+        #expect(Self.proposals(try Self.state(machines, Self.failover())) == [6, 5])
         #expect(Self.proposals(try Self.state(machines, AwaitedStart())).isEmpty)
     }
 

@@ -110,7 +110,7 @@ struct AgentLoopTests {
         scene.loop.stop()
         try await running.value
 
-        #expect(try await written == .unknown(cause: .agentIsStopping))
+        #expect(try await written == .notTaken(cause: .agentIsStopping))
         #expect(await read == "refused: agent-is-stopping")
         await watching.value
         #expect(scene.peers.asked.first == "peers" && scene.peers.asked.last == "goodbye")

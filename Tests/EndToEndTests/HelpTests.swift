@@ -7,6 +7,7 @@ struct HelpTests {
     /// A command in the program's help.
     struct Command: Decodable {
         var commandName: String
+        var shouldDisplay: Bool
         var abstract: String?
         var discussion: String?
         var superCommands: [String]?
@@ -15,7 +16,7 @@ struct HelpTests {
 
         var path: String { ((superCommands ?? []) + [commandName]).joined(separator: " ") }
         /// The command and its subcommands, without the parser's own `help`.
-        var all: [Command] { commandName == "help" ? [] : [self] + (subcommands ?? []).flatMap(\.all) }
+        var all: [Command] { commandName == "help" || !shouldDisplay ? [] : [self] + (subcommands ?? []).flatMap(\.all) }
         /// Whether the command has no subcommands.
         var isLeaf: Bool { (subcommands ?? []).allSatisfy { $0.commandName == "help" } }
     }

@@ -220,7 +220,7 @@ struct HistoryTests {
         let diff = try await diff(scene, "from=\(index)")
 
         #expect(diff.objects.map(\.name) == ["web01"])
-        #expect(diff.objects.first?.fields.map(\.name) == ["cause", "intent", "server", "status"])
+        #expect(diff.objects.first?.fields.map(\.name) == ["cause", "intent", "protection.status", "server", "status"])
     }
 
     @Test("rules are counted and compared")

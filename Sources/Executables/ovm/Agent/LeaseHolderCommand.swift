@@ -23,6 +23,10 @@ struct LeaseHolderCommand: AsyncParsableCommand {
             a new lease holder has started. To restart it, run:
 
               systemctl kill ovm-lease-holder
+
+            On a server without systemd, start it before the agent:
+
+              ovm lease-holder --data /var/lib/ovm
             """)
 
     @Option(help: "The data directory of the agent.", completion: .directory)
