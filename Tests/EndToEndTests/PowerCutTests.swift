@@ -9,6 +9,7 @@ struct PowerCutTests {
     @Test("the machine of a server without power starts elsewhere, and the machine of a killed agent runs on")
     func powerCutAndKilledAgent() throws {
         let pool = try KilledPool(servers: 5, hasHolders: true)
+        try pool.scene.eventually("the restarted agents to answer") { try Self.machine("web01", of: pool) != nil }
         for (machine, server) in [("cut", "delta"), ("kept", "echo")] {
             try Self.run(pool, "vm", "create", machine, "--memory", "64M", "--disk", "1M", "--preferred", server, "--start")
             try Self.run(pool, "vm", "set", machine, "--preferred", "alpha,\(server)")

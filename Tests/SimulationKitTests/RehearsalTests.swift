@@ -61,7 +61,7 @@ struct RehearsalTests {
 
     @Test("without a majority nothing starts")
     func losesMajority() throws {
-        let rehearsal = try play(RehearsalRequest(powerOff: ["server1", "server2"]))
+        let rehearsal = try play(RehearsalRequest(powerOff: scene.pool.serversInOrder.prefix(2).map(\.introduction.name.text)))
 
         #expect(!rehearsal.hasMaster && rehearsal.machines.map(\.code) == ["no-master", "no-master"])
     }

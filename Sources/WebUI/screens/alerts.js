@@ -41,7 +41,7 @@ const AlertList = ({ alerts }) => html`
 
 /** @param {{ ways: API.AlertWay[], server?: string }} props */
 const WayList = ({ ways, server }) => html`
-  <ul class="devices alerts" role="status">
+  <ul class="devices alerts" aria-live="polite">
     ${ways.map((way) => html`
       <li key=${way.way}>
         <${Status} status=${LOOKS[way.cause ? "failed" : "sent"]} />
