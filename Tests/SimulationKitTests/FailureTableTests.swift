@@ -232,8 +232,10 @@ import Testing
 
         scene.leases.powerOff(master.id)
         // The answers of the old master that are on their way do not count.
-        pool.expect(within: 1_500) { _ in others.allSatisfy { scene.leases.holder(of: $0)?.answeredAt ?? 0 > began + 20_000_000 } }
+        let unanswered = { others.filter { scene.leases.holder(of: $0)?.answeredAt ?? 0 <= began + 20_000_000 } }
+        pool.expect(within: 1_500) { _ in unanswered().isEmpty }
 
+        #expect(unanswered() == [])
         #expect(pool.now - began < Int64(LeaseProfile.fast.milliseconds) * 1_000_000 / 2)
     }
 }

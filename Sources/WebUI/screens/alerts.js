@@ -57,6 +57,8 @@ const WayList = ({ ways, server }) => html`
 /** @param {{ settings: API.AlertSettings, onClose: () => void }} props */
 function DeliveryDialog({ settings, onClose }) {
   const [isPosting, setIsPosting] = useState(settings.hasWebhook);
+  // The form must not delete a webhook that it has never shown.
+  const [wasPosting] = useState(settings.hasWebhook);
   // The pool never shows a secret, so an empty field keeps the stored one.
   const submit = (/** @type {Form} */ form) =>
     request("PATCH", "/alerts/settings", {
@@ -66,7 +68,7 @@ function DeliveryDialog({ settings, onClose }) {
         mailServer: form.get("server").trim(),
         mailUser: form.get("user").trim(),
         mailPassword: form.get("password") || undefined,
-        webhook: isPosting ? form.get("webhook").trim() || undefined : "",
+        webhook: isPosting ? form.get("webhook").trim() || undefined : wasPosting ? "" : undefined,
         proxy: isPosting ? form.get("proxy").trim() : undefined,
       },
     });
