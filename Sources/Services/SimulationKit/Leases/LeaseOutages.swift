@@ -21,14 +21,25 @@ struct LeaseOutages {
     func prepare() {
         guard pool.settings.hasHolders, let master = pool.master, let name = RepositoryName("main") else { return }
         let place = RepositoryPlace(kind: .folder, location: PoolSimulation.repositoryLocation, identity: pool.random.identifier())
-        pool.submit(.addRepository(RepositoryDefinition(name: name, place: place, server: nil)), to: master)
+        let addition = PoolCommand.addRepository(RepositoryDefinition(name: name, place: place, server: nil))
+        pool.submit(addition, to: master)
         pool.submit(change(AvailabilityChange(leaseMilliseconds: pool.settings.leaseMilliseconds)), to: master)
         // A pool of fewer servers never meets the conditions, but others may join it.
-        let isReady = pool.advance(
-            until: { _ in state.protection.isAvailable && state.activeServers.allSatisfy { state.protection.obstacle(on: $0) == nil } },
-            milliseconds: pool.settings.servers < 3 ? 1_000 : 30_000)
-        if !isReady, pool.settings.servers >= 3, pool.report.violations.isEmpty { pool.violated("The pool does not offer protection.") }
+        var isReady = waitForProtection(milliseconds: pool.settings.servers < 3 ? 1_000 : 30_000) || pool.settings.servers < 3
+        // A random fault can hit the new repository. The administrator then tries again.
+        for _ in 0..<5 where !isReady {
+            guard let master = pool.master else { break }
+            pool.submit(addition, to: master)
+            isReady = waitForProtection(milliseconds: 30_000)
+        }
+        if !isReady, pool.report.violations.isEmpty { pool.violated("The pool does not offer protection.") }
         leases.mutation = pool.settings.leaseMutation
+    }
+
+    private func waitForProtection(milliseconds: Int) -> Bool {
+        pool.advance(
+            until: { _ in state.protection.isAvailable && state.activeServers.allSatisfy { state.protection.obstacle(on: $0) == nil } },
+            milliseconds: milliseconds)
     }
 
     private func change(_ availability: AvailabilityChange) -> PoolCommand {
