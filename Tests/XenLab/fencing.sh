@@ -44,6 +44,8 @@ for pair in agent:ovm lease-holder:holder guests:guests; do
   printf '[Service]\nStandardOutput=append:/var/log/ovm/%s.log\n' \${pair#*:} > /etc/systemd/system/ovm-\${pair%:*}.service.d/log.conf
 done
 mount_nfs $nas
+# This kernel loads no module by itself.
+modprobe nf_tables
 mkdir -p /etc/systemd/system/multi-user.target.wants
 [ ! -e /var/lib/ovm/agent.json ] || ln -sf ../ovm-agent.service /etc/systemd/system/multi-user.target.wants/
 BOOT
@@ -101,7 +103,8 @@ needs "four servers boot" './boot.sh up 4; in_dom0 -$nas serve_nfs'
 needs "the units are installed" 'install_units 1; install_units 2 & second=$!; install_units 3; wait $second'
 needs "a pool is created" 'found; start_agent 1'
 needs "two servers join" 'joins 2; joins 3; pool_file'
-needs "the pool gets NFS and leases" 'pool storage add /nfs --name nas; pool pool set --ha-lease "$LEASE" --ha-slots nas'
+needs "the pool gets NFS and leases" 'pool storage add /nfs --name nas
+  until_true $PATIENCE "pool pool set --ha-lease $LEASE --ha-slots nas"'
 needs "protected machines write" '
   for name in $machines; do
     pool disk create $name --size 4M --repository nas
