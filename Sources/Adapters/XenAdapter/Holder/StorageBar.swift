@@ -17,7 +17,7 @@ final class StorageBar {
 
     init(openPorts: [Int]) {
         self.openPorts = Set(openPorts).sorted()
-        guard let handle = dlopen("libnftables.so.1", RTLD_NOW | RTLD_LOCAL), let new = dlsym(handle, "nft_ctx_new"),
+        guard Self.hasNetfilter(), let handle = dlopen("libnftables.so.1", RTLD_NOW | RTLD_LOCAL), let new = dlsym(handle, "nft_ctx_new"),
             let run = dlsym(handle, "nft_run_cmd_from_buffer"), let buffer = dlsym(handle, "nft_ctx_buffer_error"),
             let errors = dlsym(handle, "nft_ctx_get_error_buffer"),
             let context = unsafeBitCast(new, to: (@convention(c) (UInt32) -> OpaquePointer?).self)(0)
@@ -27,6 +27,12 @@ final class StorageBar {
         }
         _ = unsafeBitCast(buffer, to: (@convention(c) (OpaquePointer) -> Int32).self)(context)
         library = (context, unsafeBitCast(run, to: Run.self), unsafeBitCast(errors, to: Buffer.self))
+    }
+
+    /// The library would end the process if the kernel has no such sockets (`NETLINK_NETFILTER`).
+    private static func hasNetfilter() -> Bool {
+        let probe = socket(AF_NETLINK, Int32(SOCK_RAW.rawValue), 12)
+        return probe >= 0 && close(probe) == 0
     }
 
     /// Tries the rules in a table that bars nothing. That also loads the kernel's modules.
@@ -74,7 +80,7 @@ final class StorageBar {
 
     /// Returns the first line of the error, or nil.
     private func run(_ commands: String) -> String? {
-        guard let library else { return "the library is missing" }
+        guard let library else { return "the library or the kernel's module is missing" }
         guard library.run(library.context, commands) != 0 else { return nil }
         return library.errors(library.context).map { String(String(cString: $0).prefix { $0 != "\n" }) } ?? "no reason was given"
     }
