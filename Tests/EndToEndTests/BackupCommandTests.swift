@@ -68,8 +68,10 @@ struct BackupCommandTests {
         try output("backup plan rm test")
         try scene.eventually("the target is idle") { try ovm("backup target rm nas --yes").status == 0 }
         #expect(try ovm("backup target add nas \(folder)/nas --existing", input: "a-wrong-key\n").isOneSentenceOfEach)
-        try sheet.write(toFile: "\(scene.folder)/out-sheet", atomically: true, encoding: .utf8)
-        try output("backup target add nas \(folder)/nas --key-file \(scene.folder)/out-sheet")
+        // This is the command after an interruption: its sheet and the repository exist already.
+        let printed = sheet[try #require(sheet.range(of: "RECOVERY")).lowerBound...]
+        try printed.write(toFile: "\(scene.folder)/out-sheet", atomically: true, encoding: .utf8)
+        try output("backup target add nas \(folder)/nas --sheet \(scene.folder)/out-sheet")
         #expect(try backups(of: "shop") == [last])
     }
 }

@@ -128,6 +128,18 @@ import Testing
         expectRefused(pool.scene.report(task, .cancelled, by: server, attempt: 1), .staleObservation)
     }
 
+    @Test("a server is not removed while it may write to a target")
+    func keepsWorkingServer() throws {
+        var pool = try Pool()
+        let task = try pool.backUp(try pool.scene.createMachine("web"))
+        let server = try #require(pool.table.job(task)?.server)
+
+        expectRefused(pool.scene.apply(.removeServer(server)), .serverInUse)
+        pool.end(task)
+
+        #expect(pool.scene.apply(.removeServer(server)) == .done(.none))
+    }
+
     @Test("the pool remembers that a cancelled backup may have left a lock, until a job has had the lock")
     func remembersLocks() throws {
         var pool = try Pool()

@@ -88,7 +88,7 @@ struct StorageReconciler: Sendable {
     /// The log limits the backups of a server, so they need none of the places.
     private mutating func begin(_ job: BackupJob, _ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) {
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
-        let operation = job.stop == nil ? state.operation(of: job).map(StorageOperation.backup) : nil
+        let operation = job.stop == nil ? JobOperations(state).operation(of: job).map(StorageOperation.backup) : nil
         var work = Work(
             phase: operation?.phase ?? .other, isUpload: false, progressedAt: pass.now, result: operation == nil ? .cancelled : nil)
         work.isBackup = true
@@ -115,7 +115,7 @@ struct StorageReconciler: Sendable {
         // A former attempt may still write to the same files.
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
         let attempt = job.presentAttempt
-        guard let operation = state.operation(of: job) else {
+        guard let operation = JobOperations(state).operation(of: job) else {
             let cause = Message.sourceOfTaskDeleted
             works[attempt] = Work(phase: .other, isUpload: false, progressedAt: pass.now, result: .failed(cause: cause))
             return

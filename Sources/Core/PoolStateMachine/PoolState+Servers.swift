@@ -185,7 +185,7 @@ extension PoolState {
         try serverTable.requireNoDomains(on: server, machines)
         try machines.requireNoSavedStates(on: server, serverTable)
         try machines.requireNoMigrations(on: server)
-        try storage.requireNoJobs(on: server, surroundings)
+        try storage.requireNoJobs(on: server, or: backups, surroundings)
         guard activeServers.count > 1 else { throw Refused(.serverInUse, .lastServer) }
         // The pool does not wait for saved states that this server had to delete.
         machines.leaveSavedStates(to: id, .wasRemovedFromPool, serverTable, &context)

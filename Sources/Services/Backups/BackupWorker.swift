@@ -97,14 +97,18 @@ struct BackupWorker: Sendable {
             state.servers[$0]
         }
         var (open, images) = ([any Capture](), [BackupImage]())
+        var unreadable: VolumeError?
         let result: Result<BackupReceipt, any Error>
         do {
             for volume in SavedPool.volumes(in: PoolView(state, seenBy: .everything)) where images.count < SavedPool.mostFiles {
                 guard let place = state.repositories[volume.repository]?.place, server?.sees(place.identity) == true else { continue }
                 let disk = CaptureRequest.Disk.volume(VolumePlace(repository: place, file: volume.file, label: volume.label))
-                // A file that somebody has removed must not keep the accounts from being saved. The restore names it.
+                // A file that somebody has removed must not keep the accounts from being saved. The job fails afterwards.
                 let capture: any Capture
-                do { capture = try await captures.capture(CaptureRequest(disks: [disk], isRunning: false)) } catch { continue }
+                do { capture = try await captures.capture(CaptureRequest(disks: [disk], isRunning: false)) } catch {
+                    unreadable = unreadable ?? error
+                    continue
+                }
                 open.append(capture)
                 for captured in capture.images {
                     var image = BackupImage(name: SavedPool.image(of: volume), captured: captured)
@@ -122,7 +126,9 @@ struct BackupWorker: Sendable {
             result = .success(try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images)))
         } catch { result = .failure(error) }
         for capture in open { await capture.end(.release) }
-        return BackupFindings(try result.get())
+        let receipt = try result.get()
+        if let unreadable { throw unreadable }
+        return BackupFindings(receipt)
     }
 
     /// The disks of a machine, without its CD drives. A backup has all of them, or fails.

@@ -152,11 +152,11 @@ extension PoolStorage {
     }
 
     /// Refuses the removal of a server that works on storage. Nobody could know when it has stopped.
-    func requireNoJobs(on server: Server, _ pool: StorageSurroundings) throws(Refused) {
-        guard let job = jobs(on: server.id).first else { return }
+    func requireNoJobs(on server: Server, or backups: BackupTable, _ pool: StorageSurroundings) throws(Refused) {
+        guard let task = jobs(on: server.id).first?.id ?? backups.jobs(on: server.id).first?.id else { return }
         let view = pool.servers.directory[server.id]
-        let remedy: Message = view.isHeard ? .waitForTask(task: job.id) : view.silenceAndRemedy
-        throw Refused(.serverInUse, .serverHasStorageTask(server: server.name, task: job.id, remedy: remedy))
+        let remedy: Message = view.isHeard ? .waitForTask(task: task) : view.silenceAndRemedy
+        throw Refused(.serverInUse, .serverHasStorageTask(server: server.name, task: task, remedy: remedy))
     }
 
     /// Gives the jobs of a server to others after its session has ended.

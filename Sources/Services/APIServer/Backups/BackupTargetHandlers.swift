@@ -14,8 +14,8 @@ struct BackupTargetHandlers: Handlers {
         Route(BackupAPI.removeBackupTarget, removeBackupTarget),
     ]
 
-    /// Clients wait 15 seconds for an answer.
-    private static let timeout = Duration.seconds(13)
+    /// The store gives up a silent target sooner. This limit is for storage that hangs.
+    private static let timeout = Duration.seconds(120)
 
     let api: PoolAPI
 
@@ -98,12 +98,16 @@ struct BackupTargetHandlers: Handlers {
             }
             group.addTask {
                 do { try await Task.sleep(for: Self.timeout) } catch { return .failure(BackupError(.cancelled)) }
-                return .failure(BackupError(.unreachable))
+                return .failure(BackupError(mayCreate ? .cancelled : .unreachable))
             }
             defer { group.cancelAll() }
             return await group.next() ?? .failure(BackupError(.cancelled))
         }
-        do { return try result.get() } catch { throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message)) }
+        do { return try result.get() } catch {
+            // The repository may exist now. After a refusal, the client would throw its key away.
+            if mayCreate, error.kind == .cancelled { throw .outcomeUnknown("The backup target has not answered in time.") }
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message))
+        }
     }
 
     /// The pool stores a digest of the request beside its idempotency key. No secret goes into that digest.

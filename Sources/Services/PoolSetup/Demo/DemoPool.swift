@@ -115,6 +115,9 @@ package final class DemoPool {
         }
         file = pool
         try DataDirectory(settings.folder).write(Array(try APIJSON.encode(pool)), to: "\(settings.folder)/pool.json")
-        client = try FailoverClient(file: pool, eventLoopGroup: group)
+        var limits = ClientLimits()
+        // restic needs long to prepare a backup target on a busy computer.
+        limits.attempt = .seconds(60)
+        client = try FailoverClient(file: pool, eventLoopGroup: group, limits: limits)
     }
 }

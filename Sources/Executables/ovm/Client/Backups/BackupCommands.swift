@@ -114,7 +114,8 @@ struct BackupCommands: AsyncParsableCommand {
         @OptionGroup var wait: WaitOption
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason, isStream: ids.count > 1) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, isStream: ids.count > 1, limits: .readingBackups) {
+                client, console in
                 for id in ids {
                     let done = try await client.call(BackupAPI.deleteBackup, id, query: ["force": force ? "true" : nil])
                     guard let task = done.task else { continue }

@@ -91,18 +91,21 @@ struct BackupTargetCommand: AsyncParsableCommand {
         func run() async throws {
             let given = try access.request()
             let known = try given.key ?? (existing ? try PasswordPrompt.read("Key of the target: ") : nil)
-            var request = AddBackupTargetRequest(name: name, address: address, key: known ?? RecoverySheet.newKey())
+            let former = sheet.flatMap(keyOfFormerTry)
+            var request = AddBackupTargetRequest(name: name, address: address, key: known ?? former ?? RecoverySheet.newKey())
             (request.accessKeyID, request.secretAccessKey, request.region) = (given.accessKeyID, given.secretAccessKey, given.region)
             (request.caCertificate, request.privateKey, request.hostKeys) = (given.caCertificate, given.privateKey, given.hostKeys)
             (request.compress, request.create) = (given.compress, known == nil || create)
             let text = RecoverySheet.text(name: name, address: address, key: request.key)
             // The key must be safe before any backup depends on it.
-            if let sheet { try Self.write(text, to: sheet) }
+            let isWritten = request.key == former
+            if let sheet, !isWritten { try Self.write(text, to: sheet) }
             let unsaved = sheet == nil && known == nil ? text : ""
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
                 let target: BackupTargetDocument
                 do throws(ClientError) { target = try await client.call(BackupAPI.addBackupTarget, body: request) } catch {
-                    if error.exitCode == 4 { Console.note(unsaved) } else if let sheet { unlink(sheet) }
+                    // Without a refusal, a server may have prepared the target with this key.
+                    if error.exitCode != 1 { Console.note(unsaved) } else if let sheet, !isWritten { unlink(sheet) }
                     throw error
                 }
                 let lock = target.objectLockDays.map { " Its bucket locks each object for \(QuantityText.count($0, "day"))." } ?? ""
@@ -111,6 +114,13 @@ struct BackupTargetCommand: AsyncParsableCommand {
                 guard !unsaved.isEmpty else { return }
                 if options.answer.output == .table { try Console.write("\n" + unsaved) } else { Console.note(unsaved) }
             }
+        }
+
+        /// The key in the sheet that the same command has written before. That command may have prepared the target.
+        private func keyOfFormerTry(in sheet: String) -> String? {
+            guard let text = FileManager.default.contents(atPath: sheet).map({ String(decoding: $0, as: UTF8.self) }) else { return nil }
+            let key = RecoverySheet.key(in: text)
+            return text == RecoverySheet.text(name: name, address: address, key: key) ? key : nil
         }
 
         private static func write(_ text: String, to path: String) throws {
@@ -162,7 +172,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
         func run() async throws {
             var request = try access.request()
             request.address = address
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
                 let target = try await client.call(BackupAPI.changeBackupTarget, name, body: request)
                 try console.confirm(target, "The backup target \(target.name) answers at \(target.address).")
             }

@@ -34,7 +34,7 @@ private struct Restoring {
 
 extension ClientLimits {
     /// A server reads from the target before it answers. restic first loads its index, which takes long in a large target.
-    fileprivate static var readingBackups: ClientLimits {
+    static var readingBackups: ClientLimits {
         var limits = ClientLimits()
         limits.attempt = .seconds(300)
         return limits

@@ -5,30 +5,62 @@ extension StorageJob {
     var presentAttempt: StorageAttempt { StorageAttempt(job: id, number: attempt) }
 }
 
-extension PoolState {
+extension BackupJob {
+    var presentAttempt: StorageAttempt { StorageAttempt(job: id, number: attempt) }
+}
+
+/// Turns the jobs that the log has into operations with all that their server needs.
+struct JobOperations {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
     /// Returns the present step of a job as an operation with all paths. Nil if an object of the job does not exist.
     func operation(of job: StorageJob) -> StorageOperation? {
-        let snapshot = snapshots[working: job.id]
-        let machine = snapshot.flatMap { machines[$0.machine] }
+        let snapshot = state.snapshots[working: job.id]
+        let machine = snapshot.flatMap { state.machines[$0.machine] }
         if job.isSnapshot, clone(in: job.subject) != nil {
             let freezes = snapshot?.work?.freezes == true && machine?.placement?.domain == .running
             return .snapshot(([job.subject] + job.nextSubjects).compactMap(clone), freezing: freezes ? machine?.uuid : nil)
         }
         var memory: SavedStateLocation?
-        if let savedState = snapshot?.savedStateOfJob, let machine, let pool {
+        if let savedState = snapshot?.savedStateOfJob, let machine, let pool = state.pool {
             memory = SavedStateLocation(savedState, of: machine.id, named: machine.name, pool: pool.pool)
         }
         return switch job.subject {
-        case .takeOver(let repository): repositories[repository].map { .takeOver($0.place, isKnown: $0.job == nil) }
-        case .emptyBin(let repository): repositories[repository].map { .emptyBin($0.place) }
-        case .prepare(let repository): repositories[repository].map { .prepare($0.place) }
+        case .takeOver(let repository): state.repositories[repository].map { .takeOver($0.place, isKnown: $0.job == nil) }
+        case .emptyBin(let repository): state.repositories[repository].map { .emptyBin($0.place) }
+        case .prepare(let repository): state.repositories[repository].map { .prepare($0.place) }
         case .make(let volume, .savedState): memory.flatMap { from in place(of: volume).map { .keepMemory($0, from: from) } }
         case .restoreMemory(let volume): memory.flatMap { to in place(of: volume).map { .restoreMemory($0, to: to) } }
-        case .make(let volume, let origin): volumes[volume].flatMap { making(of: $0, from: origin) }
+        case .make(let volume, let origin): state.volumes[volume].flatMap { making(of: $0, from: origin) }
         case .resize(let volume, let size): place(of: volume).map { .resize($0, to: size) }
         case .delete(let volume): place(of: volume).map { .delete($0) }
-        case .move(let step): DiskMoveOperations(self).operation(of: step, in: job.id)
+        case .move(let step): DiskMoveOperations(state).operation(of: step, in: job.id)
         }
+    }
+
+    /// Returns a job on a backup target with all that its server needs. Nil if an object of the job does not exist.
+    func operation(of job: BackupJob) -> BackupOperation? {
+        guard let target = state.backups.targets[job.target], let pool = state.pool else { return nil }
+        var operation = BackupOperation(work: job.work, target: target, pool: pool)
+        for plan in state.backups.plans.values where plan.definition.targets.contains(job.target) {
+            operation.retention[plan.name] = plan.definition.retention
+        }
+        guard let id = job.work.machine else { return operation }
+        guard let machine = state.machines[id] else { return nil }
+        operation.machine = machine
+        operation.ownerName = machine.owner.flatMap { state.accounts[$0]?.name }
+        operation.groupName = machine.group.flatMap { state.groups[$0]?.name }
+        operation.volumes = state.volumes(of: machine).compactMap { volume in
+            state.repositories[volume.repository].map { repository in
+                .init(place: VolumePlace(repository: repository.place, file: volume.file, label: volume.label), repository: repository.name)
+            }
+        }
+        if case .operator(_, let account, _)? = state.tasks[job.id]?.principal {
+            operation.isLimited = state.accounts[account]?.role != .administrator
+        }
+        return operation
     }
 
     /// Nil unless the step copies a disk that is in use, or one that the storage can clone.
@@ -36,11 +68,11 @@ extension PoolState {
         guard case .make(let id, .copy(let reference, let size)) = step, let original = volume(reference), let place = place(of: id),
             let from = self.place(of: original.id), place.repository == from.repository
         else { return nil }
-        let isInUse = PoolView(self, seenBy: .everything).isWritten(original.id)
+        let isInUse = PoolView(state, seenBy: .everything).isWritten(original.id)
         // All disks of a snapshot or an export stay in one operation, also if the machine stops between two attempts.
         guard
             isInUse || [.snapshot, .export].contains(place.label.kind)
-                || repositories[original.repository].flatMap(space)?.canClone != false
+                || state.repositories[original.repository].flatMap(state.space)?.canClone != false
         else {
             return nil
         }
@@ -64,25 +96,25 @@ extension PoolState {
             return .importDisk(place, from: from, member: member)
         case .exported(let recipe):
             let sources = recipe.disks.compactMap { disk in
-                self.place(of: disk.volume).map { ExportSource($0, size: volumes[disk.volume]?.size ?? .zero) }
+                self.place(of: disk.volume).map { ExportSource($0, size: state.volumes[disk.volume]?.size ?? .zero) }
             }
             return sources.count == recipe.disks.count ? .export(place, from: sources, recipe) : nil
         case .firstBoot(let settings): return .writeFirstBoot(place, settings)
         case .adopted: return .adopt(place)
-        case .backup(let source): return backups.targets[source.target].map { .fetch(place, source, $0.access) }
+        case .backup(let source): return state.backups.targets[source.target].map { .fetch(place, source, $0.access) }
         case .restored(let entry, _): return .restore(place, entry: entry)
         }
     }
 
     private func volume(_ reference: VolumeReference) -> Volume? {
         switch reference {
-        case .named(let name): volumes.named(name)
-        case .numbered(let id): volumes[id]
+        case .named(let name): state.volumes.named(name)
+        case .numbered(let id): state.volumes[id]
         }
     }
 
     private func place(of id: VolumeID) -> VolumePlace? {
-        guard let volume = volumes[id], let repository = repositories[volume.repository] else { return nil }
+        guard let volume = state.volumes[id], let repository = state.repositories[volume.repository] else { return nil }
         return VolumePlace(repository: repository.place, file: volume.file, label: volume.label)
     }
 }
