@@ -71,7 +71,7 @@ export const ACTIONS = table({
   "delete-export": deletion("export", "The file is deleted at once. A download that is still running fails."),
   "empty-bin": deletion("the bin of", "Its deleted disks cannot be restored afterwards.", "Empty"),
   "roll-back": {
-    word: "Roll back", noun: "to snapshot", icon: "return", danger: DESTRUCTIVE,
+    word: "Roll back", noun: "to snapshot", icon: "history", danger: DESTRUCTIVE,
     warning: "The machine must be off. It gets the disks and the configuration of the snapshot. A new snapshot keeps its present state.",
   },
   "delete-snapshot": deletion("snapshot", "You cannot roll back to it afterwards. The machine and its other snapshots do not change."),

@@ -148,6 +148,12 @@ export function Tabs({ tabs, label, ...rest }) {
     setQuery({ tab: next === ids[0] ? "" : next });
     document.getElementById(`tab-${next}`).focus();
   };
+  // On a phone, the chosen tab can be outside the window.
+  useLayoutEffect(() => {
+    const tab = document.getElementById(`tab-${chosen}`);
+    const list = tab.parentElement;
+    list.scrollLeft += tab.getBoundingClientRect().left - list.getBoundingClientRect().left - (list.clientWidth - tab.clientWidth) / 2;
+  }, [chosen]);
   const Content = tabs[chosen][1];
   return html`
     <div class="tabs" role="tablist" aria-label=${label} onKeyDown=${move}>

@@ -217,6 +217,7 @@ export function Menu({ label, icon = "more", items, children }) {
   useEffect(() => {
     if (!isOpen) return undefined;
     focusIn(menu.current, "[role=menuitem]");
+    menu.current.querySelector("[role=menu]")?.scrollIntoView({ block: "nearest" });
     const close = (/** @type {On<MouseEvent>} */ event) => !menu.current?.contains(event.target) && setIsOpen(false);
     document.addEventListener("mousedown", close);
     return () => document.removeEventListener("mousedown", close);

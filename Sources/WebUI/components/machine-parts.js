@@ -3,6 +3,7 @@ import { html, useState } from "../base/preact.js";
 import { act, dismiss, mainAction, requestOf } from "../base/actions.js";
 import { get, part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
 import { machineStatus } from "../base/words.js";
 import { Button, ProblemBox, useReading } from "./basics.js";
 import { attempt } from "./confirmation.js";
@@ -86,7 +87,8 @@ export function MigrateDialog({ machine, onClose }) {
     (signal) => get(`/vms/${part(machine.name)}/migration`, repository ? { repository } : undefined, signal),
     `${machine.server} ${repository}`,
   );
-  const repositories = useReading((signal) => get("/repositories", undefined, signal), machine.name).value?.repositories ?? [];
+  const repositories = usePool().list("repositories");
+  const offered = repositories.filter(({ servers }) => servers.some((server) => server !== machine.server));
   const go = (/** @type {string} */ server) => {
     act(machine, "migrate", { server, repository });
     onClose();
@@ -102,7 +104,7 @@ export function MigrateDialog({ machine, onClose }) {
           ${(value.repository || repository || !value.chosen) && repositories.length > 1 && html`
             <${Field}
               label="Take its disks along to"
-              options=${[["", "A local repository of the server"], ...repositories.map((one) => one.name)]}
+              options=${[["", "A local repository of the server"], ...offered.map((one) => one.name)]}
               value=${repository}
               onChange=${(event) => setRepository(event.currentTarget.value || undefined)}
               help=${value.repository && `These disks are copied to ${value.repository} first: ${value.disks.join(", ")}.`}

@@ -3,6 +3,7 @@ import { html } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Field, FormDialog, SizeField } from "./dialog.js";
+import { TaskNotes } from "./task-notes.js";
 
 /** @param {{ volume: API.Volume, onClose: () => void }} props */
 export const LargerDialog = ({ volume, onClose }) => html`
@@ -24,25 +25,44 @@ export const LargerDialog = ({ volume, onClose }) => html`
   <//>
 `;
 
-/** @param {{ volume: API.Volume, view: PoolView, onClose: () => void }} props */
-export function MoveDialog({ volume, view, onClose }) {
+/** @param {{ volume: API.Volume, view: PoolView, onTask: (task: number) => void, onClose: () => void }} props */
+export function MoveDialog({ volume, view, onTask, onClose }) {
+  const machine = view.named("machines", volume.machines[0]);
+  const isOff = machine?.status === "PoweredOff";
+  // One server must see both repositories. For a running machine, that is the machine's server.
+  const servers = machine?.server && !isOff ? [machine.server] : (view.named("repositories", volume.repository)?.servers ?? []);
   const others = view.list("repositories").filter((repository) => repository.name !== volume.repository && repository.status === "ready");
+  const reachable = others.filter((repository) => repository.servers.some((server) => servers.includes(server)));
+  const send = async (/** @type {FormData} */ form) =>
+    onTask((await request("POST", `/volumes/${part(volume.name)}/move`, { body: { repository: String(form.get("repository")) } })).task.id);
   return html`
-    <${FormDialog}
-      title=${`Move ${volume.name}`}
-      action="Move"
-      onClose=${onClose}
-      onSubmit=${(form) => request("POST", `/volumes/${part(volume.name)}/move`, { body: { repository: form.get("repository") } })}>
-      <p>It is in ${volume.repository} now. Its machine keeps running. The former file stays in the bin for a day.</p>
-      <${Field}
-        label="To repository"
-        name="repository"
-        required
-        options=${others.map((repository) => [repository.name, `${repository.name} (${size(repository.freeMiB ?? 0)} free)`])}
-        help=${others.length ? "To reach the local storage of another server, migrate the machine." : "The pool has no other repository."}
-      />
+    <${FormDialog} title=${`Move ${volume.name}`} action="Move" isDisabled=${!reachable.length} onClose=${onClose} onSubmit=${send}>
+      <p>The disk is in repository ${volume.repository}. ${!others.length && "The pool has no other repository that is ready."}</p>
+      ${reachable.length > 0 && html`
+        <${Field}
+          label="To repository"
+          name="repository"
+          data-focus
+          options=${reachable.map((repository) => [repository.name, `${repository.name} (${size(repository.freeMiB)} free)`])}
+          help="The former file stays in the bin for a day."
+        />
+        ${machine?.status === "Running" && html`<p>${machine.name} keeps running.</p>`}
+        ${isOff && html`<p>${machine.name} cannot start until the copy is complete.</p>`}
+      `}
+      ${reachable.length < others.length && html`
+        <p class="note">The local repositories of other servers are not offered. To reach them, migrate the running machine.</p>
+      `}
     <//>
   `;
+}
+
+/**
+ * The moves of the disks with these `names`, or of all disks.
+ * @param {{ view: PoolView, names?: string[], begun?: number, canAct: boolean }} props
+ */
+export function Moves({ view, names, begun, canAct }) {
+  const tasks = [...view.tasks.values()].filter((task) => task.kind === "move-volume" && (!names || names.includes(task.target)));
+  return html`<${TaskNotes} tasks=${tasks} begun=${begun} title=${(/** @type {API.Task} */ task) => `Move of ${task.target}`} canAct=${canAct} />`;
 }
 
 /**

@@ -51,13 +51,17 @@ function Machines({ view }) {
           <tbody>
             ${rows.slice(0, MOST_ROWS).map(({ vm, worst, results, test }) => {
               const fault = results.find((result) => result.fault)?.fault;
+              const last = results.map(({ time }) => time).filter(Boolean).sort().pop();
+              const planNames = [...new Set(results.flatMap(({ plans }) => plans))].join(", ");
               return html`
                 <tr key=${vm}>
                   <td><a href=${`/ui/vms/${part(vm)}?tab=backups`}>${vm}</a></td>
                   <td><${Status} status=${BACKUP_LOOKS[worst]} note=${fault && withRemedy(fault.cause, fault.remedy)} /></td>
-                  <td><${Time} at=${results.map(({ time }) => time).filter(Boolean).sort().pop()} /></td>
-                  <td>${[...new Set(results.flatMap(({ plans }) => plans))].join(", ") || "–"}</td>
-                  <td>${test ? html`<${Status} status=${BACKUP_LOOKS[test.passed ? "passed" : "failed"]} note=${test.cause} />` : "–"}</td>
+                  <td class=${last ? "" : "none"}><${Time} at=${last} /></td>
+                  <td class=${planNames ? "" : "none"}>${planNames || "–"}</td>
+                  <td class=${test ? "" : "none"}>
+                    ${test ? html`<${Status} status=${BACKUP_LOOKS[test.passed ? "passed" : "failed"]} note=${test.cause} />` : "–"}
+                  </td>
                 </tr>
               `;
             })}

@@ -8,7 +8,7 @@ import { Button, Card, IconButton, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
-import { LargerDialog, MoveDialog } from "../components/volume-parts.js";
+import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 
 /** @param {{ icon: string, name: string, about: string, children: Drawing }} props */
 const Device = ({ icon, name, about, children }) => html`
@@ -18,7 +18,7 @@ const Device = ({ icon, name, about, children }) => html`
       <b>${name}</b>
       <span>${about}</span>
     </div>
-    ${children}
+    <span class="device-actions">${children}</span>
   </li>
 `;
 
@@ -274,6 +274,7 @@ export function Devices({ machine, detail, view, canAct }) {
   const [leaving, setLeaving] = useState(/** @type {Leaving} */ (null));
   const [growing, setGrowing] = useState(/** @type {API.Volume} */ (null));
   const [moving, setMoving] = useState(/** @type {API.Volume} */ (null));
+  const [begun, setBegun] = useState(/** @type {number} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
   const eject = (/** @type {string} */ drive) => {
     const send = () => request("DELETE", `/vms/${part(machine.name)}/cds/${part(drive)}`);
@@ -295,13 +296,14 @@ export function Devices({ machine, detail, view, canAct }) {
             <//>
           `
         }>
-        <ul class="devices">
+        <${Moves} view=${view} names=${machine.requirements.diskPaths.map((path) => view.volumeAt(path)?.name)} begun=${begun} canAct=${canAct} />
+        <ul class="devices disks">
           ${disks.map((disk) => ({ ...disk, volume: view.volumeAt(disk.path) })).map((disk) => html`
             <${Device}
               key=${disk.device ?? disk.path}
               icon="storage"
               name=${disk.device ?? "Disk"}
-              about=${disk.volume ? `${disk.volume.name}, ${size(disk.volume.sizeMiB)}` : disk.path || "No medium"}>
+              about=${disk.volume ? `${disk.volume.name}, ${size(disk.volume.sizeMiB)}, in ${disk.volume.repository}` : disk.path || "No medium"}>
               ${disk.isCDROM && html`<span class="badge">CD</span>`}
               ${disk.isReadOnly && !disk.isCDROM && html`<span class="badge">read-only</span>`}
               ${canChange && disk.device && disk.isCDROM && html`
@@ -374,7 +376,7 @@ export function Devices({ machine, detail, view, canAct }) {
     ${attaching && html`
       <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => setAttaching(null)} />
     `}
-    ${moving && html`<${MoveDialog} volume=${moving} view=${view} onClose=${() => setMoving(null)} />`}
+    ${moving && html`<${MoveDialog} volume=${moving} view=${view} onTask=${setBegun} onClose=${() => setMoving(null)} />`}
     ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}
     ${leaving && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => setLeaving(null)} />`}
   `;

@@ -1,16 +1,19 @@
 // The snapshots of a machine.
 import { html, useState } from "../base/preact.js";
-import { Problem, getAll, part, request } from "../base/api.js";
+import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { arrival } from "../base/pool.js";
 import { go } from "../base/route.js";
-import { moment, size, taskWord, withRemedy } from "../base/words.js";
-import { Button, Card, Empty, ProblemBox, Progress, useReading } from "../components/basics.js";
+import { moment, size } from "../base/words.js";
+import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
+import { TaskNotes } from "../components/task-notes.js";
 
 const CONSISTENCIES = { "crash-consistent": "crash-consistent", frozen: "frozen", "powered-off": "powered off" };
+/** @type {{ [kind in API.Task["kind"]]?: string }} */
+const TASKS = { "create-snapshot": "New snapshot", rollback: "Rollback" };
 const LIFETIMES = [["", "Never"], ["86400", "After 1 day"], ["604800", "After 7 days"], ["2592000", "After 30 days"]];
 
 /** @param {FormData} form @param {string} name */
@@ -75,7 +78,7 @@ function SnapshotDialog({ shown, snapshot, onTask, onClose }) {
     return html`
       <${Confirmation} action="roll-back" names=${[name]} onSubmit=${send} onClose=${onClose}>
         <${Missing} snapshot=${snapshot} />
-        <${Field} label="Delete the snapshot of the present state" name="lifetime" options=${LIFETIMES} />
+        <${Field} label="Delete the new snapshot automatically" name="lifetime" options=${LIFETIMES} />
         ${snapshot.memoryMiB && html`
           <${Check} name="memory" checked label="Restore the memory" help="The machine is then suspended, and you can resume it." />
         `}
@@ -83,11 +86,14 @@ function SnapshotDialog({ shown, snapshot, onTask, onClose }) {
     `;
   }
   if (shown === "expiry") {
+    // The first choice keeps the expiry. Otherwise Save alone would remove it.
+    const choices = snapshot.expiresAt ? [["same", `As before: ${moment(snapshot.expiresAt)}`], ...LIFETIMES] : LIFETIMES;
     const send = (/** @type {FormData} */ form) =>
+      form.get("lifetime") === "same" ||
       request("PATCH", `/vms/${part(vm)}/snapshots/${part(name)}`, { body: { lifetimeSeconds: lifetimeOf(form) } });
     return html`
       <${FormDialog} title=${`Expiry of snapshot ${name}`} action="Save" onSubmit=${send} onClose=${onClose}>
-        <${Field} label="Delete automatically" name="lifetime" options=${LIFETIMES} data-focus help="The time counts from now." />
+        <${Field} label="Delete automatically" name="lifetime" options=${choices} data-focus help="A new time counts from now." />
       <//>
     `;
   }
@@ -114,8 +120,8 @@ export function Snapshots({ machine, view, canAct }) {
     view.index,
   );
   const snapshots = value?.documents.toReversed();
-  const task = view.tasks.get(snapshots?.[0]?.task ?? begun);
-  const isWorking = Boolean(task && !task.endedAt);
+  const tasks = [...view.tasks.values()].filter((task) => task.kind in TASKS && task.target === machine.name);
+  const isWorking = tasks.some((task) => !task.endedAt);
   /** @param {API.Snapshot} snapshot */
   const actions = (snapshot) => {
     const open = (/** @type {string} */ shown) => () => setDialog({ shown, snapshot });
@@ -135,15 +141,8 @@ export function Snapshots({ machine, view, canAct }) {
         <${Button} kind="small" icon="plus" disabled=${isWorking} onClick=${() => setDialog({ shown: "take" })}>Take a snapshot<//>
       `}>
       <${ProblemBox} problem=${problem} />
-      ${task?.status === "failed" && html`
-        <${ProblemBox} problem=${new Problem({ detail: task.cause, remedy: task.remedy })} title=${`${taskWord(task.kind)} failed`} onDismiss=${() => setBegun(null)} />
-      `}
-      ${task && task.status !== "failed" && html`
-        <div role="status">
-          <p>${isWorking && `${taskWord(task.kind)}: `}${withRemedy(task.cause, task.remedy)}</p>
-          ${isWorking && html`<${Progress} permille=${task.progress?.permille} label=${taskWord(task.kind)} />`}
-        </div>
-      `}
+      <${TaskNotes} tasks=${tasks} begun=${begun} title=${(/** @type {API.Task} */ task) => TASKS[task.kind]} canAct=${canAct} />
+      ${!value && !problem && html`<div class="skeleton"></div>`}
       ${snapshots?.length > 0 && html`
         <ul class="devices">
           ${snapshots.map((snapshot) => html`

@@ -189,7 +189,7 @@ export function MachineScreen({ name }) {
   const followsPool = ["devices", "configuration"].includes(readRoute().query.get("tab") ?? "devices");
   const { value: read } = useReading(
     async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
-    `${name} ${view.isPast} ${Boolean(machine)}`,
+    `${name} ${view.isPast} ${machine?.requirements.diskPaths}`,
     followsPool ? view.index : machine,
   );
   if (!machine) {

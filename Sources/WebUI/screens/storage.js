@@ -12,7 +12,7 @@ import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
 import { Icon, Status } from "../components/icon.js";
-import { LargerDialog, MoveDialog, TemplateDialog } from "../components/volume-parts.js";
+import { LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
 
 /** @param {string} file */
@@ -186,6 +186,7 @@ function Packages({ view, canAct, run }) {
 function Volumes({ view, kind, canAct, canApprove, run }) {
   /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
   const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean }} */ (null));
+  const [begun, setBegun] = useState(/** @type {number} */ (null));
   const volumes = view
     .list("volumes")
     .filter((volume) => (kind === "disk" ? volume.kind.includes("disk") : volume.kind === kind));
@@ -224,6 +225,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           </span>
         `)
       }>
+      ${kind === "disk" && html`<${Moves} view=${view} begun=${begun} canAct=${canAct} />`}
       ${volumes.length ? html`
         <table class="plain">
           <thead>
@@ -284,7 +286,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           <${Field} label="Group" name="group" value=${dialog.volume.group ?? ""} required=${Boolean(dialog.volume.group)} />
         <//>
       `}
-      ${dialog?.isMoving && html`<${MoveDialog} volume=${dialog.volume} view=${view} onClose=${() => setDialog(null)} />`}
+      ${dialog?.isMoving && html`<${MoveDialog} volume=${dialog.volume} view=${view} onTask=${setBegun} onClose=${() => setDialog(null)} />`}
       ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog && !dialog.isUpload && !dialog.volume && html`
         <${FormDialog}
