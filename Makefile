@@ -52,16 +52,24 @@ check: ## After a small change: format of the changed files, and the tests of Co
 test: deps pages-if-possible lint ## Everything that a change must pass: lint, all tests, the package under systemd, and real Xen
 	@mkdir -p .build && : > $(OVM_NOT_TESTED)
 	@$(MAKE) --no-print-directory test-alerts test-web-types test-judge
-	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
-	$(BUILD_TESTS) -c release
-	@$(MAKE) --no-print-directory package RELEASES=$(DEBIAN)
+	@# Downloads use the time in which the compiler needs only one core. Two installations of packages must not run at once.
+	@$(MAKE) --no-print-directory test-tools > .build/test-tools.log 2>&1 & \
+	  status=0; $(MAKE) --no-print-directory --assume-old=deps --assume-old=pages-if-possible release || status=1; \
+	  wait; cat .build/test-tools.log; exit $$status
+	@# The emulated server needs only one core, so it runs beside the compiler and the container.
+	mkdir -p .build/xen-check && cp $(OVM) .build/xen-check/ovm
+	Tests/XenLab/check.sh .build/xen-check/ovm > .build/xen-check/log 2>&1 & \
+	  status=0; $(BUILD_TESTS) -c release && $(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) || status=1; \
+	  wait $$! || status=1; cat .build/xen-check/log; exit $$status
 	Tests/run.sh $(CURDIR)/.build/release
-	@# The container and the emulated server need one core each. Two installations of packages must not run at once.
-	@Deploy/install-packages.sh laboratory || true; Deploy/install-packages.sh servers || true
-	$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) --assume-old=package > .build/test-unit.log 2>&1 & \
-	  status=0; Tests/XenLab/check.sh $(OVM) || status=1; wait $$! || status=1; cat .build/test-unit.log; exit $$status
 	@if [ -s $(OVM_NOT_TESTED) ]; then echo "All tests that ran have passed. These parts could not run:"; sed 's/^/- /' $(OVM_NOT_TESTED); \
 	  else echo "All tests have passed. No part was left out."; fi
+
+# A part of `make test` whose tools are missing says so itself.
+.PHONY: test-tools
+test-tools:
+	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
+	@for purpose in package laboratory servers; do Deploy/install-packages.sh $$purpose || true; done
 
 test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian package prometheus)
 	@if command -v promtool >/dev/null; then promtool test rules Tests/Prometheus/ovm-alerts-test.yml; \

@@ -83,7 +83,7 @@ struct StorageTests {
         var scene = try Self.scene()
         _ = try Self.create("web", in: &scene)
         scene.step(.storageEnded(try #require(Self.take(&scene).first).attempt, .done(StorageFindings(size: Mebibytes(100)))))
-        let original = VolumePlace(repository: Self.place, file: "disks/web.img", label: try Self.volume("web", scene).label)
+        let original = VolumePlace(try Self.volume("web", scene), in: Self.place)
 
         _ = try Self.create("copy", .disk, .copy(of: .named(try #require(VolumeName("web"))), size: Mebibytes(300)), in: &scene)
 

@@ -14,6 +14,9 @@ struct FolderTargetTests {
 
         #expect(await fault { try await scene.store.open(new, mayCreate: false) } == .noRepository)
         #expect(await fault { try await scene.list(new) } == .noRepository)
+        let typo = BackupAccess(address: "\(scene.folder)/tpyo/new", key: "another key")
+        #expect(await fault { try await scene.store.open(typo, mayCreate: true) } == .unfit)
+        #expect(await fault { try await scene.store.open(.init(address: scene.folder, key: typo.key), mayCreate: true) } == .unfit)
         #expect(try await scene.store.open(new, mayCreate: true).isNew)
         #expect(try await scene.store.open(scene.target, mayCreate: true).isNew == false)
         let wrong = BackupAccess(address: scene.repository, key: "another key")

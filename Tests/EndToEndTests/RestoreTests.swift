@@ -107,6 +107,8 @@ struct RestoreTests {
             try old("vm tag set \(name) env=prod")
         }
         try old("template create web --name gold")
+        try old("disk create common --size 1M")
+        for name in ["web", "db"] { try old("vm disk attach \(name) common,raw,xvdf,r") }
         try old("rule add apart --anti-affinity --soft --vm web,db")
         try old("vm start db")
         try old("backup plan add nightly --tag env=prod --to vault")
@@ -138,6 +140,7 @@ struct RestoreTests {
             #expect(try ovm.object("vm show \(name)")["status"] as? String == "PoweredOff")
         }
         let storage = "\(found.folder)/storage"
+        #expect(try ["web", "db"].allSatisfy { try ovm.paths(of: $0).last == "\(storage)/disks/common.img" })
         #expect(try Data(contentsOf: URL(filePath: "\(storage)/iso/tools.iso")) == image)
         #expect(try Data(contentsOf: URL(filePath: "\(storage)/templates/gold-template1.img")) == before[0].disks[0])
         #expect(try ovm("vm show web --config").contains("\(storage)/iso/tools.iso") && ovm("vm show db --config").contains("first-boot"))

@@ -100,6 +100,33 @@ import Testing
         #expect(pool.table.job(second)?.server == PoolScene.two && pool.alerts(afterHours: 0) == ["alert-backup-target-fails"])
     }
 
+    @Test("the retention waits while the last check of the target has failed", arguments: [true, false])
+    func keepsBackupsOfDamagedTarget(isDamaged: Bool) throws {
+        var pool = try Pool()
+        let check = pool.scene.apply(.backup(.begin(.check(readsAll: false), target: pool.name)))
+        pool.end(try pool.scene.task(check), isDamaged ? .failed(cause: .backupTargetDamaged) : nil)
+        pool.scene.apply(.backup(.runPlan(pool.name, minute: 0)))
+        pool.beginDue()
+        for job in pool.table.jobs { pool.end(job.id) }
+
+        pool.beginDue()
+
+        #expect(pool.table.jobs.map(\.work) == (isDamaged ? [] : [.expire]))
+    }
+
+    @Test("a deleted backup is no longer the last good one")
+    func forgetsResult() throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        pool.end(try pool.backUp(machine))
+        let backup = try #require(pool.table.result(of: machine, at: pool.name)?.good?.backup)
+
+        let deletion = pool.scene.apply(.backup(.forget([backup], target: pool.name, owners: nil)))
+        pool.end(try pool.scene.task(deletion))
+
+        #expect(pool.table.result(of: machine, at: pool.name)?.good == nil)
+    }
+
     @Test("a backup whose machine has started meanwhile is rejected and made again")
     func rejects() throws {
         var pool = try Pool()

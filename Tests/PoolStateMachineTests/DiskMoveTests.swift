@@ -10,12 +10,18 @@ struct DiskMoveTests {
         var scene: PoolScene
         var id = VirtualMachineID(0)
 
+        /// - Parameter size: that of the disk in MiB. Unless it is a multiple of 4, `far` is a thin pool.
         /// - Parameter spelling: turns the disk's path into its text in the vm.cfg.
-        init(in home: String = "near", isRunning: Bool = true, quota: Int? = nil, spelling: (String) -> String = { $0 }) throws {
+        init(in home: String = "near", isRunning: Bool = true, quota: Int? = nil, size: Int = 1_000, spelling: (String) -> String = { $0 })
+            throws
+        {
             scene = try PoolScene.protected()
             for (number, name) in ["other", "near", "far"].enumerated() {
-                let task = try scene.task(
-                    scene.apply(.addRepository(try StorageScene.repository(name, at: "/\(name)", identity: 20 + UInt64(number)))))
+                let isThin = name == "far" && size % 4 != 0
+                let repository = try StorageScene.repository(
+                    name, at: isThin ? "vg0/thin" : "/\(name)", kind: isThin ? .thinPool : .folder, identity: 20 + UInt64(number),
+                    server: isThin ? PoolScene.two : nil)
+                let task = try scene.task(scene.apply(.addRepository(repository)))
                 scene.report(task, .done(StorageFindings()))
             }
             for (server, own) in [(PoolScene.one, [20, 21]), (PoolScene.two, [20, 22]), (PoolScene.three, [20 as UInt64])] {
@@ -32,7 +38,7 @@ struct DiskMoveTests {
             let definition = MachineDefinition(
                 name: plain.name, uuid: plain.uuid, configuration: "name = 'web'\n# Our disk\ndisk = ['file:\(spelling(path)),xvda,w']\n",
                 requirements: plain.requirements, preferredServers: [], group: .numbered(group), hostSettings: [],
-                volumes: [try StorageScene.volume("data", in: home)])
+                volumes: [try StorageScene.volume("data", .empty(Mebibytes(size)), in: home)])
             guard case .done(.machine(let created)) = scene.apply(.createMachine(definition)) else { throw CancellationError() }
             id = created
             finishJobs()
@@ -101,6 +107,17 @@ struct DiskMoveTests {
 
         try pool.expectAtRest("/other/disks/data.img")
         #expect(pool.scene.state.tasks[task]?.state == .done)
+    }
+
+    @Test("a disk gets the size that a thin pool rounds it up to")
+    func roundsSize() throws {
+        var pool = try Pool(in: "main", isRunning: false, size: 1_001)
+
+        let outcome = try pool.move(to: "far")
+        _ = try pool.scene.task(outcome)
+        pool.finishJobs()
+
+        #expect(try pool.disk.size == Mebibytes(1_004))
     }
 
     @Test("one entry switches the disk and the vm.cfg of a running machine; the old disk is deleted only after the mirror has ended")

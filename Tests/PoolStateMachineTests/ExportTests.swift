@@ -129,10 +129,11 @@ struct ExportTests {
         #expect(try pool.volume("web-\(try pool.scene.task(managed)).ova").group == nil)
     }
 
-    @Test("a group runs only a few exports at once, and cannot hold up those of a manager")
+    @Test("a group with a quota runs one export at a time, and cannot hold up those of a manager")
     mutating func limits() throws {
-        for number in 0...ExportRequest.mostRunning { _ = try makeMachine("web\(number)", size: 10) }
-        for number in 1...ExportRequest.mostRunning { _ = try export(of: "web\(number)") }
+        for number in 0...1 { _ = try makeMachine("web\(number)", size: 10) }
+        let first = try export(of: "web1")
+        _ = try pool.scene.task(first)
 
         expectRefused(try export(of: "web0"), .tooManyRequests)
         let managed = try export(of: "web0", by: PoolScene.root)

@@ -75,6 +75,17 @@ struct MachineSnapshotTests {
         }
     }
 
+    @Test("nobody blocks a snapshot by taking the name that its disk would get")
+    func findsFreeName() throws {
+        var scene = try Scene()
+        let name = "snapped-s\(scene.state.appliedIndex.number + 2)-disk1"
+        scene.pool.scene.apply(.createVolume(try StorageScene.volume(name)), by: scene.leo)
+
+        let snapshot = try scene.take("first")
+
+        #expect(scene.state.volumes[snapshot.disks[0].volume]?.name.text == "\(name)-2")
+    }
+
     @Test("the server of a running machine takes its snapshot, also on storage that cannot clone, and the machine stays as it is meanwhile")
     func takesWhileRunning() throws {
         var scene = try Scene()

@@ -95,7 +95,7 @@ import Testing
         #expect(torn.currentReport.violations.count == 1)
     }
 
-    @Test("clients take snapshots under faults")
+    @Test("clients take snapshots and roll back under faults")
     func works() {
         var settings = SimulationSettings(seed: 1, servers: 3, seconds: 20)
         settings.workload.snapshotMillionths = 300_000
@@ -107,6 +107,6 @@ import Testing
         }
 
         for report in reports { #expect(report.violations.isEmpty, "seed \(report.seed)") }
-        #expect(reports.contains { $0.counts.machineSnapshots > 0 })
+        #expect(reports.contains { $0.counts.machineSnapshots > 0 } && reports.contains { $0.counts.rollbacks > 0 })
     }
 }

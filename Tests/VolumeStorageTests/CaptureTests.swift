@@ -231,6 +231,38 @@ struct PlainCaptureTests {
         }
     }
 
+    @Test("a path for users must not lead out of their folders", arguments: [true, false])
+    func followsLinks(isInside: Bool) async throws {
+        let scene = try await Scene()
+        try await scene.makeDisk()
+        try FileManager.default.createDirectory(atPath: scene.path("users"), withIntermediateDirectories: true)
+        try put(1, at: 0, in: scene.path("users/own"))
+        symlink(isInside ? "own" : scene.disk, scene.path("users/link"))
+        var request = CaptureRequest(disks: [.path(scene.path("users/link"))], isRunning: false)
+        request.allowedDiskPaths = [scene.path("users")]
+
+        let capture: (any Capture)?
+        do { capture = try await scene.storage.capture(request) } catch { capture = nil }
+
+        #expect((capture != nil) == isInside)
+    }
+
+    @Test("a disk that was cut short is neither captured nor copied")
+    func refusesShortDisk() async throws {
+        let scene = try await Scene()
+        try await scene.makeDisk()
+        var place = scene.volume("disks/web.img")
+        place.size = Mebibytes(22)
+        let request = CaptureRequest(disks: [.volume(place)], isRunning: false)
+        await (try scene.storage.capture(request)).end(.release)
+
+        truncate(scene.disk, 21 << 20)
+
+        await #expect(throws: VolumeError.self) { _ = try await scene.storage.capture(request) }
+        let copy = await scene.perform(.copy(scene.volume("disks/copy.img", number: 2), from: place, size: place.size), attempt(6))
+        if case .done = copy { Issue.record("the copy has succeeded") }
+    }
+
     @Test("a snapshot on a file system without clones is a full copy that keeps the holes")
     func copiesSnapshot() async throws {
         let folder = "/dev/shm/ovm-volumes-\(UUID())"

@@ -10,7 +10,7 @@
 program=$(realpath "${1:?PROGRAM}")
 parts=${*:2}
 servers=1
-export SPARE=2048 TOOLS=1 MEMORY=1536 DOM0_MEMORY=896
+export SPARE=2048 TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-2}
 . "$(dirname "$0")/agent-steps.sh"
 
 wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
@@ -105,7 +105,7 @@ overflows() {
 # --- The server ---
 
 head -c $((6 << 20)) /dev/urandom > "$SHARE/random"
-needs "the server boots" './boot.sh up 1'
+needs "the server boots" './boot.sh up 1; free_clocks'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"; ./dom0.sh 1 "ovm --version"'
 needs "a thin pool and XFS" 'in_dom0 "modprobe -a dm-thin-pool xfs fuse; lvm vgcreate vg0 /dev/spare
   lvm lvcreate --type thin-pool -L 1G -n thin vg0; lvm lvcreate -L 600M -n files vg0; mkfs.xfs -q /dev/vg0/files
@@ -130,7 +130,7 @@ lives() {
   step "$1: the agent is killed in a backup" "survives_kill $1"
   [ "$1" != plain ] || step "$1: the temporary store is full" overflows
   step "$1: a backup after a power-off" "pool vm stop $1 --force; backs_up $1 $3"
-  step "$1: the base goes with its disk" "pool vm rm $1 --disks
+  step "$1: the base goes with its disk" "pool vm rm $1; for name in a b c; do pool disk rm $1-\$name; done
     until_true $PATIENCE 'in_dom0 \"! { ls -A /disk/xfs/.bases /var/lib/ovm/captures; lvm lvs; } 2>&1 | grep -E \\\"json|\\.base-\\\"\"'"
 }
 lives xfs no-base changes

@@ -16,7 +16,7 @@ set -euo pipefail
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd libnftables1
-  restic qemu-utils qemu-guest-agent nbd-client)
+  restic openssh-client qemu-utils qemu-guest-agent nbd-client)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -239,7 +239,7 @@ done
 # ---- the programs for backups and for disks that move, as a third part
 
 into=$work/tools
-for program in /usr/bin/{restic,setpriv,unshare,mount,qemu-img,qemu-nbd} /usr/sbin/{thin_delta,nbd-client}; do copy $program; done
+for program in /usr/bin/{restic,ssh,setpriv,nice,env,unshare,mount,qemu-img,qemu-nbd} /usr/sbin/{thin_delta,nbd-client}; do copy $program; done
 mkdir -p "$into/usr/lib/x86_64-linux-gnu"
 # The kernel loads the targets of the device mapper through this path.
 ln -s ../bin/busybox "$into/usr/sbin/modprobe"

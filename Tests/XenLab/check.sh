@@ -18,6 +18,7 @@ skip() {
 ../../Deploy/install-packages.sh laboratory || skip "packages are missing. Run Deploy/install-packages.sh laboratory as root."
 ./build-image.sh || skip "the image could not be built. Run Tests/XenLab/build-image.sh to see why."
 status=0
-SHORT=1 BOUND=${BOUND:-2400} ./one-host.sh "$program" || status=$?
+# With a slower clock, the agent's periodic work leaves the emulated CPU to the steps.
+SLOWDOWN=3 SHORT=1 BOUND=${BOUND:-2400} ./one-host.sh "$program" || status=$?
 [ $status = 77 ] && exit 0
 exit $status

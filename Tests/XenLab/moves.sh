@@ -10,7 +10,7 @@
 program=$(realpath "${1:?PROGRAM}")
 parts=${*:2}
 servers="1 2"
-export SPARE=1024 TOOLS=1 MEMORY=1280 DOM0_MEMORY=896
+export SPARE=1024 TOOLS=1 MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
 
 wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
@@ -32,7 +32,7 @@ is_right() {
   in_dom0 "dd if=$(disk c path) bs=1M count=8 iflag=direct 2>/dev/null | tr -d '\\0'" > "$work/blocks"
   awk -v least="$printed" '$1 != NR - 1 || NR > 1 && $3 != former { print "wrong block: " $0; bad = 1 } { former = $2 }
     END { exit bad || NR <= least }' "$work/blocks"
-  in_dom0 "dd if=$(disk c path) bs=1M skip=10 count=12 iflag=direct 2>/dev/null | cmp -s - /host/random"
+  in_dom0 "dd if=$(disk c path) bs=1M skip=10 count=4 iflag=direct 2>/dev/null | cmp -s - /host/random"
   for id in $servers; do
     in_dom0 "-$id" "until_true 60 '! { dmsetup table | grep mirror || grep -s 1 /sys/block/dm-*/dm/suspended \
       || pidof qemu-nbd || grep -s . /sys/block/nbd*/pid; }'"
@@ -42,8 +42,8 @@ is_right() {
 # stays REPOSITORY: the same after a failed migration.
 stays() { rests writer; is_right "$1"; }
 
-head -c $((12 << 20)) /dev/urandom > "$SHARE/random"
-needs "two servers boot" './boot.sh up 2'
+head -c $((4 << 20)) /dev/urandom > "$SHARE/random"
+needs "two servers boot" './boot.sh up 2; free_clocks; for id in $servers; do in_dom0 -$id modprobe fuse; done'
 needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done
   ./dom0.sh 2 "ovm --version"'
 needs "folders and a thin pool" 'in_dom0 -1 "mkdir /disk/near /disk/other /disk/small; mount -t tmpfs -o size=128M none /disk/small

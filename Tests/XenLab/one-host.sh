@@ -32,7 +32,7 @@ killed_in_the_midst() {
 
 # --- The steps ---
 
-needs "the server boots" './boot.sh up 1'
+needs "the server boots" './boot.sh up 1; free_clocks'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"; ./dom0.sh 1 "ovm --version"'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'

@@ -122,4 +122,15 @@ extension StorageEngine {
         guard let note = try note(of: volume.file), note.pool == pool.description, !note.names(volume.label, of: pool) else { return }
         throw .other("\(volume.path) is the file of an earlier disk with the same name. Look at it with `ovm storage check`.")
     }
+
+    /// Checks a disk before it is copied. A copy of a file that was cut short would have zeros instead of the lost data.
+    func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
+        try requireNotOutdated(volume, of: pool)
+        guard volume.size > .zero, case let bytes = try open(volume.file).length(), bytes <= volume.size.bytes - (1 << 20) else { return }
+        throw .other(
+            """
+            \(volume.path) has lost data: it has \(bytes >> 20) of its \(volume.size.count) MiB. Look at it with `ovm storage check`, and \
+            restore it from a backup.
+            """)
+    }
 }

@@ -38,7 +38,9 @@ enum StorageStop: Error, Hashable, Sendable {
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
     static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
         let size = Mebibytes(roundingUp: bytes)
-        return .other("The copy cannot be smaller than the original disk (\(original)). Request a size of at least \(size.count)M.")
+        return .other(
+            "The copy cannot be smaller than the original disk (\(original)). Record its size first: `ovm disk resize DISK --size \(size.count)M`."
+        )
     }
 
     /// The system refused a call.

@@ -26,7 +26,8 @@ extension VolumeError {
     /// Users read this text. So it lacks the words of restic, which can name the address of the target.
     fileprivate init(_ error: BackupError, reading source: BackupSource) {
         let (disk, server) = ("\(source.disk) of the backup \(source.backup.prefix(8))", SystemText.thisServer)
-        let check = "An administrator can check the target with `ovm backup target check \(source.target)`."
+        let whole = error.kind == .damaged ? " --read-all" : ""
+        let check = "An administrator can check the target with `ovm backup target check \(source.target)\(whole)`."
         switch error.kind {
         case .destinationFull:
             self.init(.full, "The repository has no space left for \(disk). Free some space, or restore into another repository.")
@@ -39,7 +40,7 @@ extension VolumeError {
             self.init(.other, "The key or the credentials for the backup target \"\(source.target)\" are no longer right. \(check)")
         case .wrongClock: self.init(.other, "The clocks of this server and of the backup target differ. Correct them, then try again.")
         case .local: self.init(.other, "\(server) cannot run restic, or cannot write \(disk). Run `ovm doctor` on that server.")
-        case .invalid, .targetFull, .locked, .cancelled, .other: self.init(.other, "\(server) cannot read \(disk). \(check)")
+        case .invalid, .unfit, .targetFull, .locked, .cancelled, .other: self.init(.other, "\(server) cannot read \(disk). \(check)")
         }
     }
 }

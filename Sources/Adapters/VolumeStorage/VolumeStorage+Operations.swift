@@ -53,7 +53,7 @@ extension VolumeStorage {
                 clones.map { ($0, engine(for: $0.place.repository)) }, as: attempt, moments: moments, pace: pace, progress: progress)
             return try await threads.run { (stop) throws(StorageStop) in
                 for original in clones.map(\.original) {
-                    try self.engine(for: original.repository).requireNotOutdated(original, of: self.pool)
+                    try self.engine(for: original.repository).requireSound(original, of: self.pool)
                 }
                 return try snapshot.take(freezing: machine, stop)
             }
@@ -165,7 +165,7 @@ extension VolumeStorage {
         let sibling = original.repository == repository ? original.file : nil
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
-                try source.requireNotOutdated(original, of: self.pool)
+                try source.requireSound(original, of: self.pool)
                 let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes, sharing: sibling)
                 if draft.isShared { return }
                 let original = try source.open(original.file)

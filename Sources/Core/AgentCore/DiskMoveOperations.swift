@@ -54,6 +54,6 @@ struct DiskMoveOperations {
     }
 
     private func place(of volume: Volume) -> VolumePlace? {
-        state.repositories[volume.repository].map { VolumePlace(repository: $0.place, file: volume.file, label: volume.label) }
+        state.repositories[volume.repository].map { VolumePlace(volume, in: $0.place) }
     }
 }

@@ -54,7 +54,7 @@ struct JobOperations {
         operation.groupName = machine.group.flatMap { state.groups[$0]?.name }
         operation.volumes = state.volumes(of: machine).compactMap { volume in
             state.repositories[volume.repository].map { repository in
-                .init(place: VolumePlace(repository: repository.place, file: volume.file, label: volume.label), repository: repository.name)
+                .init(place: VolumePlace(volume, in: repository.place), repository: repository.name)
             }
         }
         if case .operator(_, let account, _)? = state.tasks[job.id]?.principal {
@@ -115,7 +115,7 @@ struct JobOperations {
 
     private func place(of id: VolumeID) -> VolumePlace? {
         guard let volume = state.volumes[id], let repository = state.repositories[volume.repository] else { return nil }
-        return VolumePlace(repository: repository.place, file: volume.file, label: volume.label)
+        return VolumePlace(volume, in: repository.place)
     }
 }
 

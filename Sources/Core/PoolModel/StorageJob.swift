@@ -55,11 +55,18 @@ package struct VolumePlace: Hashable, Sendable {
     /// The path within the repository, or the name of the logical volume.
     package let file: String
     package let label: VolumeLabel
+    /// The size that the pool knows, rounded up. 0 until the volume is complete.
+    package var size = Mebibytes.zero
 
     package init(repository: RepositoryPlace, file: String, label: VolumeLabel) {
         self.label = label
         self.repository = repository
         self.file = file
+    }
+
+    package init(_ volume: Volume, in repository: RepositoryPlace) {
+        self.init(repository: repository, file: volume.file, label: volume.label)
+        if volume.state.isComplete { size = volume.size }
     }
 
     package var path: String { repository.path(of: file) }

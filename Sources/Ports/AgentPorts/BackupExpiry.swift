@@ -1,6 +1,19 @@
 package import PoolModel
 
 extension BackupOperation {
+    /// The reason why a user may not make one more backup of the machine. Nil if there is none.
+    ///
+    /// The backups of deleted machines have a limit too. Otherwise a group could fill the target with machines that it deletes again.
+    package func excess(among stored: [StoredBackup], exists: (VirtualMachineID) -> Bool) -> Message? {
+        guard isLimited, let machine else { return nil }
+        let limit = BackupLimits.manualBackups
+        let manual = stored.map { ListedBackup($0, at: target.name) }.filter { $0.run == nil && $0.pool == pool.pool }
+        if manual.count(where: { $0.machine == machine.id }) >= limit { return .tooManyManualBackups(vm: machine.name, limit: limit) }
+        let own = ObjectOwners(owner: machine.group == nil ? machine.owner : nil, group: machine.group)
+        let left = manual.count { $0.tenant == own && $0.machine.map(exists) == false }
+        return left >= limit ? .tooManyBackupsOfDeleted(limit: limit) : nil
+    }
+
     /// Returns the identifiers of the backups that expire, sorted. These are the rejected ones, and those that their plans do not keep.
     ///
     /// Manual backups never expire. Nor do those of other pools, and those of a plan that no longer has this target.

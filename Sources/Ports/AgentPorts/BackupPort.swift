@@ -70,6 +70,9 @@ package struct ListedBackup: Hashable, Sendable {
         return all.compactMapValues(\.self)
     }
 
+    /// The group, or the account of a machine without one. An account that leaves a group loses the backups that it has made there.
+    package var tenant: ObjectOwners { ObjectOwners(owner: owners.group == nil ? owners.owner : nil, group: owners.group) }
+
     /// Backups with equal values are of one machine, or of one pool. A user can choose a UUID, so that alone proves nothing.
     package var lineage: [String] { [pool?.description ?? "", machine?.description ?? "", stored.subject.identifier.description] }
 }
@@ -80,17 +83,37 @@ extension VirtualMachine {
 }
 
 extension PoolView {
-    /// The machine of a backup, if it still exists and the reader sees it.
+    /// The machine of a backup, if the reader sees it. It is the machine itself, or one that has come back for the same owners.
     package func machine(of backup: ListedBackup) -> VirtualMachine? {
-        guard backup.pool == pool?.pool, let machine = backup.machine.flatMap({ self.machine($0) }) else { return nil }
-        return machine.uuid == backup.stored.subject.identifier ? machine : nil
+        guard backup.stored.subject.kind == .machine, let machine = machine(withUUID: backup.stored.subject.identifier) else { return nil }
+        if backup.pool == pool?.pool, let id = backup.machine, !isDeleted(id) { return id == machine.id ? machine : nil }
+        // A user can choose a UUID, so the machine may be somebody else's.
+        let former = formerOwners(of: backup)
+        if let group = machine.group { return group == former.group ? machine : nil }
+        let isSame = machine.owner == former.owner && backup.stored.subject.labels["groupName"] == nil
+        return isSame || !isOwnedByUser(machine) ? machine : nil
     }
 
-    /// A user sees the backups of the user's machines, and those that a deleted machine had as the user's.
-    package func sees(_ backup: ListedBackup) -> Bool {
-        guard !isComplete else { return true }
-        guard backup.pool == pool?.pool, let id = backup.machine else { return false }
-        return machine(of: backup) != nil || seesDeleted(id, of: backup.owners)
+    /// The owners that the machine had at the backup. Those of another pool count by their names.
+    package func formerOwners(of backup: ListedBackup) -> ObjectOwners {
+        guard backup.pool != pool?.pool else { return backup.owners }
+        let labels = backup.stored.subject.labels
+        return ObjectOwners(
+            owner: labels["ownerName"].flatMap(account(named:))?.id,
+            group: labels["groupName"].flatMap(GroupName.init).flatMap(group(named:))?.id)
+    }
+
+    /// The people who may read and delete a backup: those of its machine, or those of the backup if the machine was deleted. Nil if only
+    /// managers may.
+    package func owners(of backup: ListedBackup) -> ObjectOwners? {
+        if let machine = machine(of: backup) { return ObjectOwners(owner: machine.owner, group: machine.group) }
+        return backup.pool == pool?.pool && backup.machine.map(isDeleted) == true ? backup.tenant : nil
+    }
+
+    /// - Parameter rights: by default those of the reader.
+    package func sees(_ backup: ListedBackup, with rights: Visibility? = nil) -> Bool {
+        let owners = owners(of: backup)
+        return (rights ?? visibility).sees(owner: owners?.owner, group: owners?.group)
     }
 }
 
@@ -102,6 +125,7 @@ extension BackupError {
         case .denied: .backupTargetDenies(targetDetail: detail)
         case .untrusted: .backupTargetUntrusted(targetDetail: detail)
         case .noRepository: .backupTargetIsEmpty(targetDetail: detail)
+        case .unfit: .backupTargetIsUnfit(targetDetail: detail)
         case .wrongKey: .backupTargetWrongKey
         case .wrongClock: .backupTargetClockWrong(targetDetail: detail)
         case .targetFull: .backupTargetFull(targetDetail: detail)

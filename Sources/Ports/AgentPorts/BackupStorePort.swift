@@ -230,6 +230,8 @@ package struct BackupError: Error, Hashable, Sendable {
         case untrusted
         /// The address has no repository. A folder may not be mounted.
         case noRepository
+        /// The folder is no place for a new repository.
+        case unfit
         case wrongKey
         /// The clocks of this server and the target differ too much.
         case wrongClock

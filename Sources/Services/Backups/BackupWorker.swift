@@ -59,15 +59,14 @@ struct BackupWorker: Sendable {
     private func backUp(_ machine: VirtualMachine, freezes: Bool) async throws -> BackupFindings {
         let (disks, files) = (try disks(of: machine), try SavedMachine(machine, PoolView(state, seenBy: .everything)).files())
         // A guest should not be frozen for a target that is gone.
-        let former = try await store.list(access, subject: machine.uuid).map { ListedBackup($0, at: operation.target.name) }
-        let manual = former.count { $0.run == nil && $0.pool == operation.pool.pool && $0.machine == machine.id }
-        guard !operation.isLimited || manual < BackupLimits.manualBackups else {
-            throw Failure(cause: .tooManyManualBackups(vm: machine.name, limit: BackupLimits.manualBackups))
-        }
+        let listed = try await store.list(access, subject: operation.isLimited ? nil : machine.uuid)
+        if let excess = operation.excess(among: listed, exists: { state.machines[$0] != nil }) { throw Failure(cause: excess) }
+        let isFirst = !listed.contains { $0.subject.identifier == machine.uuid }
         let isRunning = machine.placement != nil
-        let capture = try await captures.capture(
-            CaptureRequest(
-                disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true))
+        var request = CaptureRequest(
+            disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
+        request.allowedDiskPaths = state.settings.allowedDiskPaths
+        let capture = try await captures.capture(request)
         let subject = BackupSubject(
             kind: .machine, identifier: machine.uuid, name: machine.name.text,
             labels: ListedBackup.labels(for: operation, isFrozen: capture.isFrozen))
@@ -85,7 +84,7 @@ struct BackupWorker: Sendable {
         var findings = BackupFindings(receipt)
         let ways = capture.images.map(\.tracking)
         findings.reading = receipt.hadWrongStamps ? .trackingWrong : ways.contains(.unsupported) ? .unsupported : .changes
-        if findings.reading == .changes, ways.contains(.noBase) || former.isEmpty { findings.reading = .noBase }
+        if findings.reading == .changes, ways.contains(.noBase) || isFirst { findings.reading = .noBase }
         findings.isFrozen = capture.isFrozen
         await capture.end(receipt.hadWrongStamps ? .discardBase : .keepAsBase)
         return findings
@@ -102,7 +101,7 @@ struct BackupWorker: Sendable {
         do {
             for volume in SavedPool.volumes(in: PoolView(state, seenBy: .everything)) where images.count < SavedPool.mostFiles {
                 guard let place = state.repositories[volume.repository]?.place, server?.sees(place.identity) == true else { continue }
-                let disk = CaptureRequest.Disk.volume(VolumePlace(repository: place, file: volume.file, label: volume.label))
+                let disk = CaptureRequest.Disk.volume(VolumePlace(volume, in: place))
                 // A file that somebody has removed must not keep the accounts from being saved. The job fails afterwards.
                 let capture: any Capture
                 do { capture = try await captures.capture(CaptureRequest(disks: [disk], isRunning: false)) } catch {
@@ -138,7 +137,9 @@ struct BackupWorker: Sendable {
             throw Failure(cause: .foreign(error.message))
         }
         return try settings.disks.filter { !$0.isCDROM }.compactMap { disk in
-            guard let path = disk.hostPath.map(StoragePath.normalized), !disk.isOnNetwork, disk.backendDomain == nil else {
+            // A file of another format can have its data in further files.
+            guard let path = disk.hostPath.map(StoragePath.normalized), !disk.isOnNetwork, disk.backendDomain == nil, disk.format == .raw
+            else {
                 throw Failure(cause: .backupDiskUnsupported(device: disk.virtualDevice))
             }
             guard let place = operation.volumes.first(where: { $0.place.path == path })?.place else {

@@ -14,7 +14,9 @@ struct RandomSnapshots {
         let able = state.machinesInOrder.filter { machine in
             !machine.requirements.disks.isEmpty && machine.requirements.diskPaths.allSatisfy { state.volumes.at($0)?.state == .ready }
         }
-        guard able.count > 1 || random.happens(700_000), let machine = random.choice(able) else {
+        // A rollback needs several steps with one machine, so those with snapshots get more turns.
+        let snapped = random.happens(600_000) ? able.filter { !state.snapshots.of($0.id).isEmpty } : []
+        guard able.count > 1 || random.happens(700_000), let machine = random.choice(snapped.isEmpty ? able : snapped) else {
             return newMachine("vm\(random.below(workload.machines))", in: repository, state)
         }
         let snapshot = random.choice(state.snapshots.of(machine.id))
@@ -22,7 +24,7 @@ struct RandomSnapshots {
         switch (random.below(10), snapshot) {
         case (0..<4, let snapshot?) where machine.status == .poweredOff:
             request = .rollBack(Self.rollback(of: machine, to: snapshot, withMemory: random.happens(700_000), state))
-        case (0, _): return .stopMachine(machine.id, force: true)
+        case (0, _), (1..<4, _?): return .stopMachine(machine.id, force: true)
         case (1...5, _) where machine.status == .poweredOff: return .startMachine(machine.id)
         case (1...5, _) where machine.status == .suspended: return .resumeMachine(machine.id)
         case (6, let snapshot?): request = .delete(snapshot.name)

@@ -71,6 +71,24 @@ struct BackupRouteTests {
         #expect(try await [delete(1), delete(3), delete(2), delete(2, "?force=true"), delete(0)] == [403, 404, 409, 202, 202])
     }
 
+    @Test("the backups of a deleted machine belong to its group, and no token of a lower scope uses those of others")
+    func checksOwners() async throws {
+        let scene = try await scene()
+        let (state, name) = (PoolView(await scene.gateway.state, seenBy: .everything), try #require(BackupName("nas")))
+        let (ulla, web) = (try #require(state.account(named: "ulla")), try #require(state.machine(VirtualMachineID(2))))
+        let group = try #require(web.group.flatMap { state.groups[$0] })
+        func mayUse(_ labels: [String: String], uuid: UniqueIdentifier = UniqueIdentifier(high: 1, low: 1)) -> Bool {
+            let all = labels.merging(["pool": Scene.pool, "machine": "9"]) { own, _ in own }
+            let subject = BackupSubject(kind: .machine, identifier: uuid, name: "n", labels: all)
+            let backup = ListedBackup(StoredBackup(id: "1", subject: subject, time: .zero, sequence: 1, disks: []), at: name)
+            return state.sees(backup, with: .some(account: ulla.id, groups: ulla.groups))
+        }
+        let lost = ["pool": web.uuid.description, "groupName": group.name.text]
+
+        #expect(mayUse(["owner": "\(ulla.id)"]) && mayUse(["group": "\(group.id)"]) && mayUse(lost, uuid: web.uuid))
+        #expect(!mayUse(["owner": "\(ulla.id)", "group": "99"]) && !mayUse(lost) && !mayUse(["group": "99"], uuid: web.uuid))
+    }
+
     @Test("only administrators see targets and their faults, and no answer has the key")
     func hidesTargets() async throws {
         let scene = try await scene()

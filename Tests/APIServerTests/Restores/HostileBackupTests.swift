@@ -67,6 +67,23 @@ struct HostileBackupTests {
         #expect(copy.requirements.interfaces.isEmpty && copy.requirements.disks.count == 1 && copy.hostSettings == [.key("kernel")])
     }
 
+    @Test("a pool gets the machines from its own backups, and the later of two machines keeps their name")
+    func choosesBackups() async throws {
+        let (lost, drill) = (UniqueIdentifier(high: 1, low: 1), UniqueIdentifier(high: 2, low: 2))
+        let target = try #require(BackupName("vault"))
+        func backup(_ number: Int64, of kind: BackupSubject.Kind, _ uuid: UniqueIdentifier, by pool: UniqueIdentifier) -> RestoreSource {
+            let subject = BackupSubject(kind: kind, identifier: uuid, name: "web", labels: ["pool": pool.description])
+            let stored = StoredBackup(id: "\(number)", subject: subject, time: PoolTime(milliseconds: number), sequence: number, disks: [])
+            return RestoreSource(ListedBackup(stored, at: target))
+        }
+        let backups = [backup(1, of: .machine, web.uuid, by: lost), backup(3, of: .machine, drill, by: lost)]
+        let description = (SavedPool(await pool.scene.gateway.state), backup(2, of: .pool, lost, by: lost))
+
+        let objects = LostObject.all(of: description, backups + [backup(4, of: .machine, web.uuid, by: drill)], into: nil)
+
+        #expect(objects.compactMap { if case .machine(let source) = $0 { source.backup.id } else { nil } } == ["3", "1"])
+    }
+
     @Test("a vm.cfg that is not valid, or lacks a disk of the backup, is refused", arguments: ["disk = [", "disk = ['/a,raw,xvdz,w']"])
     func refusesMismatch(settings: String) async throws {
         await #expect(throws: APIRefusal.self) {

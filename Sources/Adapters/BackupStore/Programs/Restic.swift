@@ -13,6 +13,8 @@ struct Restic {
     let call: StoreCall
     /// Nil unless the target is in S3.
     let bucket: Bucket?
+    /// Nil unless the target is a folder.
+    private let folder: String?
     private let options: [String]
     private let variables: [String]
 
@@ -49,6 +51,7 @@ struct Restic {
         } else {
             options += ["--cache-dir", cache, "--cleanup-cache"]
         }
+        folder = if case .folder = address { address.text } else { nil }
         (self.call, self.bucket, self.options, self.variables) = (call, bucket, options, variables)
     }
 
@@ -93,6 +96,7 @@ struct Restic {
         let configuration: Configuration
         do { configuration = try JSON.read(try output(["cat", "config", "--no-lock"], limit: 4_096)) } catch {
             guard error.kind == .noRepository, mayCreate else { throw error }
+            if let folder { try Self.requireUnused(folder) }
             try run(["init", "--repository-version", "2"])
             var opened = try open(mayCreate: false)
             opened.isNew = true
@@ -103,6 +107,20 @@ struct Restic {
         // Credentials without the right to read the retention can still store backups.
         do { opened.objectLock = try bucket?.objectLock() } catch { if error.kind != .denied { throw error } }
         return opened
+    }
+
+    /// restic would make a repository anywhere: below a mistyped folder, among other files, or in place of storage that is not mounted.
+    private static func requireUnused(_ folder: String) throws(BackupError) {
+        if let mount = MountTable().missingMount(above: folder) {
+            throw BackupError(.unfit, "/etc/fstab lists \(mount), but it is not mounted")
+        }
+        let parent = String(folder[...(folder.lastIndex(of: "/") ?? folder.startIndex)])
+        guard SystemFile.exists(parent) else { throw BackupError(.unfit, "\(parent) does not exist") }
+        // An interrupted restic leaves its folders.
+        let harmless = ["lost+found", "data", "index", "keys", "locks", "snapshots"]
+        if let name = SystemFile.names(in: folder, limit: 64).first(where: { !harmless.contains($0) && !$0.hasPrefix(".") }) {
+            throw BackupError(.unfit, "it has other files, such as \(name)")
+        }
     }
 
     func catalog(of subject: UniqueIdentifier?) throws(BackupError) -> Catalog {

@@ -9,6 +9,8 @@ final class Moments: Sendable {
         let path: String
         let volume: (place: VolumePlace, engine: any StorageEngine)?
         let isInUse: Bool
+        /// See `CaptureRequest`.
+        var allowedDiskPaths: [String] = []
     }
 
     private struct Memory {
@@ -67,6 +69,7 @@ final class Moments: Sendable {
             return try ThinSnapshot(of: place, in: engine, token: token, deltas: deltas, isInUse: source.isInUse)
         }
         let file = if let (place, engine) = source.volume { try engine.open(place.file) } else { try OpenFile.disk(at: source.path) }
+        try file.requireNoEscape(from: source.allowedDiskPaths)
         let device = source.isInUse ? guests?.writer(of: source.path) : nil
         if let (place, engine) = source.volume, let engine = engine as? FolderEngine, try engine.canClone() {
             if device == nil || FileExtent.count(of: file) <= settings.mostClonedExtents {

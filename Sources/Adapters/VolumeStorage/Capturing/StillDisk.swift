@@ -1,6 +1,7 @@
 import AgentPorts
 import CLinuxFiles
 import Glibc
+import PoolModel
 
 /// One way to keep a disk as it is at one moment. The initializer does all slow work, and `take` only the part that the guest waits for.
 protocol StillDisk: Sendable {
@@ -84,6 +85,18 @@ extension OpenFile {
             throw .other("\(path) is neither a file nor a block device. Correct the machine's disks with `ovm vm edit`.")
         }
         return file
+    }
+
+    /// Refuses a link or a device that a user has put into a folder for users. It asks the open file, so a swapped link does not help.
+    func requireNoEscape(from folders: [String]) throws(StorageStop) {
+        // All names in /dev are links and devices, and only the system makes them.
+        guard !StoragePath.isBelow(path, "/dev"), folders.contains(where: { StoragePath.isAt(path, orBelow: $0) }) else { return }
+        var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
+        let count = readlink(processPath, &buffer, Int(PATH_MAX))
+        let target = String(decoding: buffer.prefix(max(0, count)), as: UTF8.self)
+        guard try !status().isFile || !folders.compactMap(HostFolders.realPath).contains(where: { StoragePath.isAt(target, orBelow: $0) })
+        else { return }
+        throw .other("\(path) leads to a file or a device that only administrators may attach. Ask one to attach it by its real path.")
     }
 
     /// The time of the last change in nanoseconds (ctime). It comes from the file server, and not from this server's cache.

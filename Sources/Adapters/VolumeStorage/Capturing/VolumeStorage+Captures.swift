@@ -7,7 +7,7 @@ extension VolumeStorage: CapturePort {
     package func capture(_ request: CaptureRequest) async throws(VolumeError) -> any Capture {
         do throws(StorageStop) {
             return try await threads.run { (stop) throws(StorageStop) in
-                let sources = try request.disks.map { (disk) throws(StorageStop) in try self.source(disk, isInUse: request.isRunning) }
+                let sources = try request.disks.map { (disk) throws(StorageStop) in try self.source(disk, request) }
                 let moment = try self.moments.take(sources, freezing: request.freezing, stop)
                 let disks = try moment.images.map { (image) throws(StorageStop) in
                     try CapturedDisk(image, comparing: request.tracksChanges, stop)
@@ -17,13 +17,14 @@ extension VolumeStorage: CapturePort {
         } catch { throw error.failure }
     }
 
-    private func source(_ disk: CaptureRequest.Disk, isInUse: Bool) throws(StorageStop) -> Moments.Source {
+    private func source(_ disk: CaptureRequest.Disk, _ request: CaptureRequest) throws(StorageStop) -> Moments.Source {
         switch disk {
-        case .path(let path): return Moments.Source(path: path, volume: nil, isInUse: isInUse)
+        case .path(let path):
+            return Moments.Source(path: path, volume: nil, isInUse: request.isRunning, allowedDiskPaths: request.allowedDiskPaths)
         case .volume(let place):
             let engine = engine(for: place.repository)
-            try engine.requireNotOutdated(place, of: pool)
-            return Moments.Source(path: place.path, volume: (place, engine), isInUse: isInUse)
+            try engine.requireSound(place, of: pool)
+            return Moments.Source(path: place.path, volume: (place, engine), isInUse: request.isRunning)
         }
     }
 
@@ -67,6 +68,8 @@ private final class CapturedDisk: CapturedImage {
         path = disk.path
         dependsOnPlacement = disk.dependsOnPlacement
         let opened = try OpenFile.disk(at: path)
+        // Linux would read ahead into the pieces that have not changed.
+        _ = posix_fadvise(opened.descriptor, 0, 0, POSIX_FADV_RANDOM)
         file = Mutex(opened)
         bytes = try opened.length()
         let survey = try disk.survey(bytes: bytes, comparing: comparing, stop)
@@ -78,7 +81,10 @@ private final class CapturedDisk: CapturedImage {
 
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(VolumeError) -> Int {
         do throws(StorageStop) {
-            guard let count = try file.withLock({ $0 })?.read(into: buffer, at: offset) else { throw .cancelled }
+            guard let file = file.withLock({ $0 }) else { throw .cancelled }
+            let rest = PieceSet.pieceBytes - offset % PieceSet.pieceBytes
+            _ = posix_fadvise(file.descriptor, off_t(offset), off_t(rest), POSIX_FADV_WILLNEED)
+            let count = try file.read(into: buffer, at: offset)
             guard count == Int(max(0, min(Int64(buffer.count), bytes - offset))) else { throw .system("read \(path)", EIO) }
             return count
         } catch {

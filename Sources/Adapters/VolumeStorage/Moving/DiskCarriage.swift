@@ -90,7 +90,7 @@ private struct DiskSender: Sendable {
 
     private func original() throws(StorageStop) -> OpenFile {
         let engine = storage.engine(for: disk.original.repository)
-        try engine.requireNotOutdated(disk.original, of: storage.pool)
+        try engine.requireSound(disk.original, of: storage.pool)
         return try engine.open(disk.original.file)
     }
 

@@ -70,7 +70,7 @@ struct LocalMove {
         _ work: VolumeStorage.Work, from original: VolumePlace, _ storage: VolumeStorage, _ guests: GuestDevices, _ stop: StopSign
     ) throws(StorageStop) -> GuestMirror {
         let source = storage.engine(for: original.repository)
-        try source.requireNotOutdated(original, of: storage.pool)
+        try source.requireSound(original, of: storage.pool)
         let (from, file) = (try source.open(original.file), try work.engine.open(work.file))
         // The engine has followed no link to this file.
         let descriptor = open("/proc/self/fd/\(file.descriptor)", O_RDWR | O_CLOEXEC)

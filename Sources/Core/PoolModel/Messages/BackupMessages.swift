@@ -41,6 +41,7 @@ extension Message {
     package static let backupTargetIsOther = Message(code: "backup-target-is-other")
     package static let backupTargetIsSlow = Message(code: "backup-target-is-slow")
     package static let backupTargetIsSound = Message(code: "backup-target-is-sound")
+    package static let backupTargetIsUnfit = Message(code: "backup-target-is-unfit")
     package static let backupTargetLimitReached = Message(code: "backup-target-limit-reached")
     package static let backupTargetLocked = Message(code: "backup-target-locked")
     package static let backupTargetUnreachable = Message(code: "backup-target-unreachable")
@@ -62,5 +63,6 @@ extension Message {
     package static let noSuchBackupTarget = Message(code: "no-such-backup-target")
     package static let serverWorksOnBackups = Message(code: "server-works-on-backups")
     package static let tooManyBackupTasks = Message(code: "too-many-backup-tasks")
+    package static let tooManyBackupsOfDeleted = Message(code: "too-many-backups-of-deleted")
     package static let tooManyManualBackups = Message(code: "too-many-manual-backups")
 }

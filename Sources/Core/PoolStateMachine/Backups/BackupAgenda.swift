@@ -48,7 +48,10 @@ package struct BackupAgenda {
         }
         for target in table.targetsInOrder where !table.jobs.contains(where: { $0.target == target.name && $0.work.isExclusive }) {
             let isIdle = !running.contains { $0.target == target.name }
-            if target.isExpiryDue, isIdle || target.expiredAt > .zero && hasPassed(Self.longestExpiryPause, since: target.expiredAt) {
+            // At a damaged target, the old backups may be the only ones that can be restored.
+            if target.isExpiryDue, target.checkFailure.isEmpty,
+                isIdle || target.expiredAt > .zero && hasPassed(Self.longestExpiryPause, since: target.expiredAt)
+            {
                 begun.append((.expire, target.name))
             } else if hasPassed(target.checkInterval, since: target.checkedAt) {
                 begun.append((.check(readsAll: false), target.name))

@@ -103,9 +103,11 @@ extension PoolView {
         return (machines.count(where: plan.selects), results.count { $0.due.contains { $0.run.plan == plan.name && $0.failures == 0 } })
     }
 
-    /// Whether a machine was deleted, and the reader is among these owners.
-    package func seesDeleted(_ machine: VirtualMachineID, of owners: ObjectOwners) -> Bool {
-        state.machines[machine] == nil && visibility.sees(owners)
+    /// This also holds for machines that the reader does not see.
+    package func isDeleted(_ machine: VirtualMachineID) -> Bool { state.machines[machine] == nil }
+
+    package func isOwnedByUser(_ machine: VirtualMachine) -> Bool {
+        machine.owner.map { state.accounts[$0]?.role ?? .user < .manager } ?? false
     }
 
     /// The number of visible machines that no plan backs up by itself.

@@ -215,7 +215,13 @@ package struct BackupTable: Hashable, Sendable {
         case .expire:
             (target.isExpiryDue, target.expiredAt, target.expiryFailure) = (false, time, failure)
             if good != nil { target.rejected = [] }
-        case .forget: break
+        case .forget(let backups):
+            guard good != nil else { break }
+            changeResults { list in
+                for position in list.indices where list[position].good.map({ backups.contains($0.backup) }) == true {
+                    list[position].good = nil
+                }
+            }
         case .check:
             // A cancelled check counts too. Otherwise the master would begin the next one at once.
             target.checkedAt = time

@@ -208,9 +208,11 @@ struct DiskMoveReview {
                     && !copies.contains { $0.file == file }
             }
             let fileName = isFree(fileOf: old.name) ? old.name : first("", isFree(fileOf:))
+            // LVM rounds up to its extents. With the old size, no later copy of the disk would have room for all of it.
+            let size = place.kind == .folder ? old.size : Mebibytes((old.size.count + 3) / 4 * 4)
             var copy = Volume(
                 id: id, name: first("move-") { name in state.volumes.named(name) == nil && !copies.contains { $0.name == name } },
-                kind: old.kind, repository: carried.repository.id, file: old.kind.file(named: fileName, in: place.kind), size: old.size,
+                kind: old.kind, repository: carried.repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,
                 state: .making(task), owner: old.owner, group: old.group, isFirstBoot: old.isFirstBoot, reserved: Mebibytes(1),
                 changedAt: state.appliedIndex)
             (copy.createdAt, copy.isRaw) = (time, old.isRaw)

@@ -51,7 +51,7 @@ struct SnapshotReview {
         }
         var snapshot = try newSnapshot(definition)
         let originals = try writtenVolumes()
-        var volumes = try copies(of: originals, for: snapshot)
+        var volumes = copies(of: originals, for: snapshot)
         var work = SnapshotWork(.copying, epoch: machine.epoch)
         work.freezes = definition.freezes
         if definition.hasMemory {
@@ -67,7 +67,8 @@ struct SnapshotReview {
             }
             volumes.append(
                 VolumeDefinition(
-                    name: try name(of: "memory", in: snapshot), kind: .snapshot, repository: .numbered(originals[0].repository),
+                    name: name(of: "memory", in: snapshot, beside: originals[0]), kind: .snapshot,
+                    repository: .numbered(originals[0].repository),
                     origin: .savedState(machine.requirements.memory)))
         }
         let planned = try plan(volumes)
@@ -135,16 +136,15 @@ struct SnapshotReview {
         return found
     }
 
-    private func name(of part: String, in snapshot: MachineSnapshot) throws(Refused) -> VolumeName {
-        let name = machine.snapshotVolume(part, of: snapshot.id)
-        try state.storage.requireFree(name, seenBy: state.visibility(of: state.context.principal))
-        return name
+    private func name(of part: String, in snapshot: MachineSnapshot, beside original: Volume) -> VolumeName {
+        let usual = machine.snapshotVolume(part, of: snapshot.id)
+        return VolumePlanner(state).freeName(usual.text, .snapshot, in: original.repository) ?? usual
     }
 
-    private func copies(of originals: [Volume], for snapshot: MachineSnapshot) throws(Refused) -> [VolumeDefinition] {
+    private func copies(of originals: [Volume], for snapshot: MachineSnapshot) -> [VolumeDefinition] {
         var copies: [VolumeDefinition] = []
         for original in originals {
-            copies.append(Self.copy(of: original, as: try name(of: "disk\(copies.count + 1)", in: snapshot), .snapshot))
+            copies.append(Self.copy(of: original, as: name(of: "disk\(copies.count + 1)", in: snapshot, beside: original), .snapshot))
         }
         return copies
     }
@@ -188,7 +188,7 @@ struct SnapshotReview {
             if let position { try state.storage.requireIdle(kept[position]) }
             replaced.append(position.map { kept.remove(at: $0) })
         }
-        let planned = try plan(try copies(of: kept, for: present) + zip(sources, rollback.volumes).map { Self.copy(of: $0, as: $1, .disk) })
+        let planned = try plan(copies(of: kept, for: present) + zip(sources, rollback.volumes).map { Self.copy(of: $0, as: $1, .disk) })
         let new = Array(planned.dropFirst(kept.count))
         let requirements = try approve(rollback.change, of: target, creating: new)
         present.disks = disks(kept, copiedTo: planned)

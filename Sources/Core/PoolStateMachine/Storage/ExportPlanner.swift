@@ -55,7 +55,7 @@ struct ExportPlanner {
         let own = state.storage.volumes(of: machine)
         let found = disks.compactMap { disk in own.first { $0.id == disk.volume } }
         guard (1...PoolLimits.volumesPerCommand).contains(disks.count), found.count == disks.count,
-            Set(disks.map(\.device)).count == disks.count
+            Set(disks.map(\.device)).count == disks.count, Set(disks.map(\.volume)).count == disks.count
         else { throw Refused(.invalidValue, .exportDiskInvalid(vm: machine.name)) }
         for volume in found {
             guard HostAccessReview(state).mayUse(volume, isWritten: false) else { throw Refused.notAllowed(principal, without: .manager) }
@@ -85,8 +85,10 @@ struct ExportPlanner {
             throw Refused(.volumeInUse, .exportRunning(task: task.id, vm: machine.name))
         }
         let tenant = state.tenant(limiting: owners)
-        guard running.count(where: { state.tenant(ofJob: $0.id) == tenant }) < ExportRequest.mostRunning else {
-            throw Refused(.tooManyRequests, .tooManyExports(limit: ExportRequest.mostRunning))
+        // A file counts in the quota only when it is complete. So a group can exceed its quota, but only by one export.
+        let limit = owners.group.flatMap { state.groups[$0]?.quota.disk } == nil ? ExportRequest.mostRunning : 1
+        guard running.count(where: { state.tenant(ofJob: $0.id) == tenant }) < limit else {
+            throw Refused(.tooManyRequests, .tooManyExports(limit: limit))
         }
         guard state.volumes.count + count <= PoolLimits.volumes else {
             throw Refused(.tooManyVolumes, .volumeLimitReached(limit: PoolLimits.volumes))
@@ -98,10 +100,10 @@ struct ExportPlanner {
     private func nextVolume(of plan: Plan, in repository: Repository, format: ExportFormat?, device: String?) throws(Refused) -> Volume {
         let task = state.context.newTask
         let parts = [String(plan.machine.name.text.prefix(48)), task.description] + (device.map { [$0] } ?? [])
-        guard let name = VolumeName("\(parts.joined(separator: "-")).\(format?.suffix ?? "copy")") else {
+        let (stem, suffix) = (parts.joined(separator: "-"), ".\(format?.suffix ?? "copy")")
+        guard let name = VolumePlanner(state).freeName(stem, suffix: suffix, .export, in: repository.id) else {
             throw Refused(.invalidValue, .exportDiskInvalid(vm: plan.machine.name))
         }
-        try state.storage.requireFree(name, seenBy: state.visibility(of: principal))
         var volume = Volume(
             id: VolumeID(state.storage.content.nextVolume + UInt64(plan.volumes.count)), name: name, kind: .export,
             repository: repository.id, file: VolumeKind.export.file(named: name, in: repository.place.kind), size: .zero,

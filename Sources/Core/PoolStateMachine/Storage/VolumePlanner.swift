@@ -146,6 +146,20 @@ struct VolumePlanner {
     }
 
     /// Refuses a path that another volume or a virtual machine has. A machine could otherwise lose its disk to the state of a new volume.
+    /// Finds the name for a volume that nobody has named. A user can foresee the usual one, and could otherwise block it.
+    ///
+    /// - Returns: nil if the texts make no name.
+    func freeName(_ stem: String, suffix: String = "", _ kind: VolumeKind, in repository: RepositoryID) -> VolumeName? {
+        guard let place = state.repositories[repository]?.place else { return nil }
+        var number = 1
+        while let name = VolumeName(stem + (number > 1 ? "-\(number)" : "") + suffix) {
+            let path = place.path(of: kind.file(named: name, in: place.kind))
+            if state.volumes.named(name) == nil, state.volumes.at(path) == nil { return name }
+            number += 1
+        }
+        return nil
+    }
+
     func requireFreePath(of volume: Volume, isAdopted: Bool) throws(Refused) {
         let path = state.path(of: volume)
         guard state.volumes.at(path) == nil else {

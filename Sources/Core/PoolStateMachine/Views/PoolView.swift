@@ -8,7 +8,7 @@ package import PoolModel
 /// the state itself.
 package struct PoolView: Sendable {
     let state: PoolState
-    let visibility: Visibility
+    package let visibility: Visibility
 
     package init(_ state: PoolState, seenBy visibility: Visibility) {
         self.state = state

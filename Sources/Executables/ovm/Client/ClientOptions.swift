@@ -118,3 +118,8 @@ struct NameListArgument: ExpressibleByArgument, Sendable {
         names = argument.split(separator: ",").map { $0.trimmingPrefix { $0 == " " } }.map(String.init)
     }
 }
+
+extension [NameListArgument] {
+    /// The names of all repetitions of an option. Nil if it was not given.
+    var names: [String]? { isEmpty ? nil : flatMap(\.names) }
+}

@@ -28,8 +28,8 @@ enum BackupWords {
         nothing. => Give only those[; `ovm backup target add --help` lists them].
         """,
         .backupDiskUnsupported: """
-        The disk {device} is neither a file nor a device of the server, so the pool cannot back it up. => Detach the disk, or move its \
-        data to a disk of the pool.
+        The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
+        a disk of the pool[ with `ovm disk import`].
         """,
         .backupDiskUnusable: "The disk \"{volume}\" is not complete, so the pool cannot back up its machine. => Detach the disk.",
         .backupGivenUp: """
@@ -83,8 +83,8 @@ enum BackupWords {
         backup target ls`].}
         """,
         .backupTargetFull: """
-        The backup target is full. No backup was deleted.{targetDetail? ({targetDetail})} => Enlarge the target. Or delete backups and \
-        free their space[: `ovm backup rm ID`, then `ovm backup target check NAME`].
+        The backup target is full. No backup was deleted.{targetDetail? ({targetDetail})} => Enlarge the target, or remove other data \
+        there. With a few MiB free, you can also delete backups and free their space[: `ovm backup rm ID`, then `ovm backup target check NAME`].
         """,
         .backupTargetHasOtherName: "The pool has this backup target already, under the name \"{name}\". => Use that name.",
         .backupTargetInPlan: """
@@ -99,6 +99,10 @@ enum BackupWords {
         """,
         .backupTargetIsSlow: "The backup target has not listed its backups in time. => Try again in a minute.",
         .backupTargetIsSound: "The check has read {all?all|a quarter of the} data, and has found no fault.",
+        .backupTargetIsUnfit: """
+        The folder cannot become a backup target.{targetDetail? ({targetDetail})} => Mount the storage on all servers, and choose an empty \
+        or a new folder there.
+        """,
         .backupTargetLimitReached: "The pool has {limit} backup targets, which is the limit. => Remove one[: `ovm backup target rm NAME`].",
         .backupTargetLocked: """
         Another program has locked the backup target.{targetDetail? ({targetDetail})} => Wait until it has ended. The lock of a program \
@@ -135,6 +139,10 @@ enum BackupWords {
         Server {server} is {work=back-up?making the backup}{work=delete-backups?deleting backups}{work=check-backups?checking the target}.
         """,
         .tooManyBackupTasks: "Too many tasks for backups are waiting. => Try again when some have ended[; `ovm task ls` shows them].",
+        .tooManyBackupsOfDeleted: """
+        The owners of this machine have {limit} manual backups of deleted machines, which is the limit. => Delete some[: `ovm backup ls`, \
+        then `ovm backup rm ID`].
+        """,
         .tooManyManualBackups: """
         "{vm}" has {limit} backups outside plans, which is the limit. => Delete one[: `ovm backup ls {vm}`, then `ovm backup rm ID`].
         """,

@@ -4,7 +4,10 @@ import PoolModel
 enum ExportWords {
     static let all: [Message: String] = [
         .exportBegan: "Virtual machine {vm} is being exported in the format {format} (task {task}).",
-        .exportDiskInvalid: "The disks of virtual machine {vm} have changed while the export was requested. => Export the machine again.",
+        .exportDiskInvalid: """
+        The disks of virtual machine {vm} have changed meanwhile, or it has one disk twice. => Export the machine again, and choose each \
+        disk once[ with `--disk`].
+        """,
         .exportIsReady: "The export is ready to be downloaded.",
         .exportLostServer: "The export was given up, because the server that copied the disks was lost. => Export the machine again.",
         .exportNeedsFolder: """
@@ -24,6 +27,6 @@ enum ExportWords {
         {task}}
         """,
         .exportWithoutMachine: "Only the export of a virtual machine can make such a file. => Export a machine[: `ovm vm export NAME`].",
-        .tooManyExports: "{limit} exports are already running, which is the limit. => Wait until one has ended[: `ovm task ls`].{@task-ls}",
+        .tooManyExports: "The limit for exports that run at once is {limit}. => Wait until one has ended[: `ovm task ls`].{@task-ls}",
     ]
 }

@@ -77,7 +77,7 @@ enum SnapshotWords {
         """,
         .snapshotNotResumed: "Virtual machine {vm} was suspended for the snapshot, and could not be resumed. {cause}",
         .snapshotOfSharedDisk: """
-        Virtual machine {vm} shares disk "{volume}" with other machines, so a snapshot cannot show one moment. => Detach that disk \
+        Virtual machine {vm} can share disk "{volume}" with other machines, so a snapshot cannot show one moment. => Detach that disk \
         first[ with `ovm vm disk detach`].{@vm-disk-detach {vm}}
         """,
         .snapshotOfUnmanagedDisk: """

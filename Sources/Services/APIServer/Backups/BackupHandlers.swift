@@ -19,7 +19,7 @@ struct BackupHandlers: Handlers {
         let (page, name) = (try ListPage<String>(request) { $0 }, request.query["vm"])
         if let name, VirtualMachineName(name) == nil { throw .badField("vm", name, expected: "the name of a virtual machine") }
         let (listings, isAdministrator) = (try await listings(for: request), try await isAdministrator(request))
-        return try await reads.answer(request) { state, _ throws(APIRefusal) in
+        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
             let shown = listings.flatMap(\.backups).filter { backup in
                 let subject = backup.stored.subject
                 return state.sees(backup)
@@ -54,7 +54,7 @@ struct BackupHandlers: Handlers {
         // Somebody who has broken into a user's account must not be able to delete the backups of a plan.
         let isManual = backup.run == nil && backup.pool == state.pool?.pool && backup.machine != nil
         if !isManual { try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request)) }
-        let owners = state.machine(of: backup).map { ObjectOwners(owner: $0.owner, group: $0.group) } ?? backup.owners
+        let owners = state.owners(of: backup) ?? backup.tenant
         let others = try await listings(for: request).flatMap(\.backups).filter { other in
             other.lineage == backup.lineage && other.stored.id != backup.stored.id && !state.isBeingDeleted(backup: other.stored.id)
         }
@@ -84,17 +84,23 @@ struct BackupHandlers: Handlers {
 
     // MARK: For other handlers
 
-    /// Finds a backup that the caller sees, by at least 8 digits of its identifier.
+    /// Finds a backup that the caller may use, by at least 8 digits of its identifier.
     func find(_ text: String, _ request: APIRequest) async throws(APIRefusal) -> ListedBackup {
         guard (8...64).contains(text.utf8.count), text.allSatisfy({ $0.isASCII && $0.isHexDigit && !$0.isUppercase }) else {
             throw .badValue("backup", text, expected: "8 to 64 hexadecimal digits in lower case")
         }
         let listings = try await listings(for: request)
         let found = try await reads.look(request, .stale) { state, _ throws(APIRefusal) in
-            listings.flatMap(\.backups).filter { $0.stored.id.hasPrefix(text) && state.sees($0) }
+            listings.flatMap(\.backups).filter { $0.stored.id.hasPrefix(text) && state.sees($0) }.map {
+                (backup: $0, isUsable: state.sees($0, with: request.usable))
+            }
         }.document
         guard found.count < 2 else { throw APIRefusal(PoolRefusal(.backupConflict, .backupIsAmbiguous(backup: text))) }
-        if let backup = found.first { return backup }
+        if let (backup, isUsable) = found.first {
+            guard !isUsable else { return backup }
+            let requester = try await callers.caller(of: request).principal.subject
+            throw APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: requester, role: OperatorRole.manager)))
+        }
         guard let failure = listings.compactMap(\.failure).first else {
             throw APIRefusal(PoolRefusal(.backupNotFound, .noSuchBackup(backup: text)))
         }

@@ -25,9 +25,13 @@ enum LostObject: Sendable {
     ///   - own: the identifier of the pool that is filled.
     static func all(of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?) -> [LostObject] {
         let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
+        // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
+        func rank(_ one: RestoreSource) -> (Int, Int64) {
+            (one.pool == pool?.source.backup.subject.identifier ? 1 : 0, one.backup.sequence)
+        }
         let machines = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .machine }, by: \.backup.subject.identifier)
-            .values.compactMap { $0.max { $0.backup.sequence < $1.backup.sequence } }
-            .sorted { ($0.backup.subject.name, $0.backup.id) < ($1.backup.subject.name, $1.backup.id) }
+            .values.compactMap { $0.max { rank($0) < rank($1) } }
+            .sorted { ($0.backup.subject.name, $1.backup.time, $0.backup.id) < ($1.backup.subject.name, $0.backup.time, $1.backup.id) }
         guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map { .machine($0) } }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
         objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
@@ -94,7 +98,7 @@ enum LostObject: Sendable {
             // Only a machine that has never run has nothing to lose.
             guard machine.epoch == .none else { return Present() }
             return Present(
-                volumes: state.volumes(of: machine).filter { $0.madeWith == machine.id },
+                volumes: state.volumes(of: machine).filter { $0.madeWith == machine.id || $0.kind == .disk },
                 deletion: [.lockMachine(machine.id, isOn: false), .deleteMachine(machine.id, withDisks: true)])
         }
     }

@@ -54,7 +54,13 @@ struct MachineRestore {
             keepAddresses(&settings, isAdministrator: caller.role == .administrator)
         }
         let group = group ?? source.group(in: state).map { .numbered($0.id) }
-        try restoreDisks(&settings, for: name, group: group, keepsNames: !isCopy)
+        if group == nil, !isTrial, let former = source.backup.subject.labels["groupName"] {
+            notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")
+        }
+        try restoreDisks(&settings, for: name, group: group, keepsNames: !isCopy, shares: mustBeOriginal)
+        for disk in settings.disks where disk.access.isShared && !mustBeOriginal {
+            notes.append("The machine gets a disk of its own as \(disk.virtualDevice), and no longer shares it with other machines.")
+        }
         let text = settings == original.settings ? original.text : settings.canonicalText()
         let read = try MachineReading(text, named: name.text)
         let hostSettings = review.hostSettings(of: read.configuration)
@@ -120,15 +126,20 @@ struct MachineRestore {
 
     /// Gives each disk of the backup a new volume. Each other device gets an ISO file of this pool, or is left out.
     ///
-    /// - Parameter present: the devices that may stay as they are, because the machine has them now.
+    /// - Parameters:
+    ///   - shares: gives the machine the shared disks that have come back with another machine.
+    ///   - present: the devices that may stay as they are, because the machine has them now.
     private mutating func restoreDisks(
         _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, keepsNames: Bool,
-        present: [DiskConfiguration] = []
+        shares: Bool = false, present: [DiskConfiguration] = []
     ) throws(APIRefusal) {
         var disks: [DiskConfiguration] = []
         for var disk in settings.disks {
             let known = saved.disks.first { $0.device == disk.virtualDevice }
-            if source.has(disk.virtualDevice) {
+            if shares, source.has(disk.virtualDevice), let volume = sharedVolume(known, for: disk) {
+                (disk.script, disk.target) = (nil, state.path(of: volume))
+                notes.append("The shared disk \"\(volume.name)\" comes from the backup of another machine that has it.")
+            } else if source.has(disk.virtualDevice) {
                 disk.script = nil
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
@@ -151,6 +162,16 @@ struct MachineRestore {
         settings.disks = disks
         guard let lost = source.backup.disks.first(where: { disk in !disks.contains { $0.virtualDevice == disk.name } }) else { return }
         throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
+    }
+
+    private func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration) -> Volume? {
+        guard disk.access.isShared || disk.access == .read,
+            let volume = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)),
+            volume.kind == .disk
+        else { return nil }
+        if case .failed = volume.state { return nil }
+        let path = state.path(of: volume)
+        return state.machines.contains { $0.requirements.disks.contains { $0.path == path && $0.access != .write } } ? volume : nil
     }
 
     /// A private file of another group may have the former name by now.
@@ -234,6 +255,12 @@ struct MachineRestore {
         try restoreDisks(&settings, for: name, group: group, keepsNames: false)
         let (text, allowed) = (settings.canonicalText(), try MachineReading.parse(machine.configuration))
         let read = try MachineReading(text, named: name.text)
+        // The test of a plan uses no quota. It must not run a machine that its group could never start.
+        if let limit = machine.group.flatMap({ state.groups[$0] })?.quota.memory, read.requirements.memory > limit {
+            throw APIRefusal(
+                .conflict, cause: "The machine in the backup has more memory than the whole quota of its group.",
+                remedy: "Raise the quota with `ovm group set`, or give the machine less memory and back it up again.")
+        }
         let definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: text, requirements: read.requirements,
             preferredServers: machine.preferredServers.map { .numbered($0) },

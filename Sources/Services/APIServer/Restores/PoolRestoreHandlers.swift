@@ -44,6 +44,9 @@ struct PoolRestoreHandlers: Handlers {
         var done: [RestoredObjectDocument] = []
         for object in objects[first...].prefix(APILimits.adoptedObjects) where done.isEmpty || clock.now().monotonic < end {
             var document = object.document
+            if case .machine(let source) = object, let lost = pool?.source.backup.subject.identifier, source.pool != lost {
+                document.notes.append("The lost pool has no backup of this machine. Another pool has made the backup \(source.shortName).")
+            }
             do throws(APIRefusal) { try await restore(object, &document, wanted, caller, request) } catch {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
@@ -84,7 +87,8 @@ struct PoolRestoreHandlers: Handlers {
     private func deleteFailedMachines(among objects: [LostObject], _ request: APIRequest) async throws(APIRefusal) {
         let state = try await state(request)
         var deletions: [Written] = []
-        for object in objects {
+        // A shared disk goes with the first of its machines, but only if no other one has it then.
+        for object in objects.reversed() {
             guard case .machine = object, let present = object.present(in: state), present.hasFailed else { continue }
             // The machine's own turn reports a refusal.
             do { for command in present.deletion { deletions.append(try await writes.write(command, for: request)) } } catch { continue }

@@ -25,27 +25,15 @@ struct RestoreSource: Sendable {
 
     /// Whether the backup was made of this machine, or of one that has come back as this machine and for the same owners.
     func belongs(to machine: VirtualMachine, _ state: PoolView) -> Bool {
-        guard backup.subject.kind == .machine, machine.uuid == backup.subject.identifier else { return false }
-        if state.machine(of: listed)?.id == machine.id { return true }
-        if let group = machine.group { return group == self.group(in: state)?.id }
-        let owner = machine.owner.flatMap { state.accounts[$0] }
-        return machine.owner == nil || owner.map { $0.role >= .manager || $0.id == formerOwner(in: state)?.id } == true
+        state.machine(of: listed)?.id == machine.id
     }
 
-    /// The group that the machine had. Another pool's group counts by its name.
-    func group(in state: PoolView) -> AccountGroup? {
-        guard pool != state.pool?.pool else { return listed.owners.group.flatMap { state.groups[$0] } }
-        return backup.subject.labels["groupName"].flatMap(GroupName.init).flatMap(state.group(named:))
-    }
-
-    private func formerOwner(in state: PoolView) -> Account? {
-        guard pool != state.pool?.pool else { return listed.owners.owner.flatMap { state.accounts[$0] } }
-        return backup.subject.labels["ownerName"].flatMap(state.account(named:))
-    }
+    /// The group that the machine had.
+    func group(in state: PoolView) -> AccountGroup? { state.formerOwners(of: listed).group.flatMap { state.groups[$0] } }
 
     /// The account that had the machine, unless it is outside the machine's new group.
     func owner(in state: PoolView, for group: GroupReference?) -> Account? {
-        guard let owner = formerOwner(in: state) else { return nil }
+        guard let owner = state.formerOwners(of: listed).owner.flatMap({ state.accounts[$0] }) else { return nil }
         let isMember = owner.groups.contains { id in group == .numbered(id) || state.groups[id].map { group == .named($0.name) } == true }
         return group == nil || isMember ? owner : nil
     }
@@ -68,7 +56,7 @@ struct RestoreSource: Sendable {
     static func find(_ identifier: String?, of machine: VirtualMachine, among listings: [BackupListing], _ state: PoolView)
         throws(APIRefusal) -> RestoreSource
     {
-        let own = listings.flatMap(\.backups).filter(state.sees).map(RestoreSource.init).filter {
+        let own = listings.flatMap(\.backups).filter({ state.sees($0) }).map(RestoreSource.init).filter {
             $0.belongs(to: machine, state) && $0.backup.id.hasPrefix(identifier ?? "")
         }
         let newest = Dictionary(grouping: own, by: \.target).values.compactMap { $0.max { $0.backup.sequence < $1.backup.sequence } }

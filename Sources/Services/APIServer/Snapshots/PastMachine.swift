@@ -68,8 +68,9 @@ struct PastMachine: Sendable {
         }
         var (names, paths) = ([VolumeName](), [String]())
         for copy in try copies() {
-            // The log index makes the name new. It also stays in the name of the file.
-            let name = try VolumeReading.name("\(present.name.text.prefix(64))-r\(state.appliedIndex)-disk\(names.count + 1)")
+            // The name stays in that of the file. Another user must not be able to foresee it, and take it.
+            let mark = MachineReading.randomIdentifier().description.prefix(8)
+            let name = try VolumeReading.name("\(present.name.text.prefix(64))-r\(mark)-disk\(names.count + 1)")
             names.append(name)
             paths +=
                 state.repository(copy.repository).map { [$0.place.path(of: VolumeKind.disk.file(named: name, in: $0.place.kind))] } ?? []

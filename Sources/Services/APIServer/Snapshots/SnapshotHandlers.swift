@@ -3,6 +3,7 @@ import AgentCore
 import AgentPorts
 import PoolModel
 import PoolStateMachine
+import VMConfigFile
 
 /// The snapshots of virtual machines.
 struct SnapshotHandlers: Handlers {
@@ -40,11 +41,13 @@ struct SnapshotHandlers: Handlers {
     }
 
     private static func snapshot(_ request: APIRequest) -> View<SnapshotDocument> {
-        let (machine, name) = (request.parameter("name"), request.parameter("snapshot"))
+        let (machine, name, usable) = (request.parameter("name"), request.parameter("snapshot"), request.usable)
         return { state, _ throws(APIRefusal) in
-            let past = try PastMachine(name, of: try state.machine(atPath: machine), state)
-            var document = past.document
-            document.configuration = past.snapshot.configuration
+            let present = try state.machine(atPath: machine)
+            let past = try PastMachine(name, of: present, state)
+            var (document, text) = (past.document, past.snapshot.configuration)
+            if !usable.sees(present) { text = DomainConfigurationText.hidingPasswords(in: text) }
+            document.configuration = text
             return document
         }
     }

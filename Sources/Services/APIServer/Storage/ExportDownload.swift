@@ -96,7 +96,7 @@ struct ExportDownload: Sendable {
         }
         let servers = state.servers(seeing: repository)
         return Source(
-            place: VolumePlace(repository: repository.place, file: volume.file, label: volume.label),
+            place: VolumePlace(volume, in: repository.place),
             length: Int64(volume.size.count) << 20,
             tag: "\"\(volume.digest?.hexadecimal ?? volume.label.identity.description)\"",
             isHere: servers.contains { $0.id == context.answeredBy },

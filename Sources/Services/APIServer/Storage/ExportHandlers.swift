@@ -84,6 +84,6 @@ struct ExportHandlers: Handlers {
     static func withoutDisks(_ machine: String) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "Virtual machine \(machine) has no disk to export.",
-            remedy: RemedyDocument("Copy only its vm.cfg", command: "vm config \(machine)", action: "vm-config"))
+            remedy: RemedyDocument("Copy only its vm.cfg", command: "vm show \(machine) --config", action: "vm-config"))
     }
 }

@@ -44,9 +44,9 @@ struct AccountSetCommand: AsyncParsableCommand {
     @Option(help: "The account's new role.") var role: AccountRole?
     @Option(help: "What a viewer account can see: the whole pool, or only the objects of its groups.") var sees: Visibility?
     @Option(help: ArgumentHelp("Groups to add the account to.", valueName: "group,group"), completion: .groupLists)
-    var addGroup: NameListArgument?
+    var addGroup: [NameListArgument] = []
     @Option(help: ArgumentHelp("Groups to remove the account from.", valueName: "group,group"), completion: .groupLists)
-    var removeGroup: NameListArgument?
+    var removeGroup: [NameListArgument] = []
     @Option(help: ArgumentHelp("The time until the account expires, such as 90d, or never.", valueName: "time"))
     var expires: ExpiryArgument?
     @Option(
@@ -56,14 +56,14 @@ struct AccountSetCommand: AsyncParsableCommand {
     var sso: String?
 
     func validate() throws {
-        guard role != nil || sees != nil || addGroup != nil || removeGroup != nil || expires != nil || sso != nil else {
+        guard role != nil || sees != nil || !addGroup.isEmpty || !removeGroup.isEmpty || expires != nil || sso != nil else {
             throw ValidationError("Nothing to change. Add --role, --sees, --add-group, --remove-group, --expires or --sso.")
         }
     }
 
     func run() async throws {
         let request = ChangeAccountRequest(
-            role: role?.rawValue, seesWholePool: sees.map { $0 == .pool }, addGroups: addGroup?.names, removeGroups: removeGroup?.names,
+            role: role?.rawValue, seesWholePool: sees.map { $0 == .pool }, addGroups: addGroup.names, removeGroups: removeGroup.names,
             ttlSeconds: expires?.seconds, isPermanent: expires.map { $0.seconds == nil }, ssoSubject: sso)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let changed = try await client.changeAccount(name, request)

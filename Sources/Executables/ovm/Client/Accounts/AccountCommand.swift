@@ -92,7 +92,7 @@ struct AccountCommand: AsyncParsableCommand {
         @Option(
             help: ArgumentHelp("Groups to add the account to. Members of a group share its virtual machines.", valueName: "group,group"),
             completion: .groupLists)
-        var group: NameListArgument?
+        var group: [NameListArgument] = []
         @Option(help: ArgumentHelp("The account's lifetime, such as 90d (default: no limit).", valueName: "time"))
         var expires: TimeArgument?
         @Flag(help: "Give the account a password instead of a token.") var password = false
@@ -103,7 +103,7 @@ struct AccountCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let wanted = CreateAccountRequest(name: name, role: role.rawValue, groups: group?.names, ttlSeconds: expires?.seconds)
+            let wanted = CreateAccountRequest(name: name, role: role.rawValue, groups: group.names, ttlSeconds: expires?.seconds)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var request = wanted
                 guard password else {
@@ -113,7 +113,7 @@ struct AccountCommand: AsyncParsableCommand {
                     }
                 }
                 // Nobody should type a new password twice for a request that is refused.
-                for group in group?.names ?? [] { _ = try await client.group(group) }
+                for group in group.names ?? [] { _ = try await client.group(group) }
                 request.password = try PasswordPrompt.readNew(of: name)
                 let account = try await client.createAccount(request)
                 try console.confirm(account, "Account \(name) was created. Log in with `ovm login --name \(name) --server SERVER`.")

@@ -20,16 +20,16 @@ struct BackupPlanCommand: AsyncParsableCommand {
         var tag: [String] = []
         @Flag(help: "Select all machines.") var all = false
         @Option(help: ArgumentHelp("The targets, with commas between them. A new plan has the pool's only one.", valueName: "targets"))
-        var to: NameListArgument?
+        var to: [NameListArgument] = []
         @Option(help: ArgumentHelp("The time of the day. A new plan has 02:00.", valueName: "hh:mm")) var at: String?
         @Option(help: ArgumentHelp("The period: 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h. A new plan has 24h.", valueName: "time"))
         var every: TimeArgument?
-        @Option(help: ArgumentHelp("The days, such as mon,thu, or all.", valueName: "days")) var days: NameListArgument?
+        @Option(help: ArgumentHelp("The days, such as mon,thu, or all.", valueName: "days")) var days: [NameListArgument] = []
         @Option(help: ArgumentHelp("The time zone, such as Europe/Berlin. A new plan has that of the servers.", valueName: "zone"))
         var timeZone: String?
         @Option(
             help: ArgumentHelp("The numbers for last, daily, weekly and monthly. A new plan has daily=7,weekly=4.", valueName: "counts"))
-        var keep: NameListArgument?
+        var keep: [NameListArgument] = []
         @Flag(inversion: .prefixedNo, help: "Ask each guest's qemu-ga to freeze its file systems for the moment.") var freeze: Bool?
         @Flag(inversion: .prefixedNo, help: "Restore each machine once a week, and boot it without a network.") var test: Bool?
         @Option(help: ArgumentHelp("The text on the console with which a test passes. At first it is \"login:\".", valueName: "text"))
@@ -47,15 +47,15 @@ struct BackupPlanCommand: AsyncParsableCommand {
             guard !all || tag.isEmpty else { throw ValidationError("Give either --tag or --all.") }
             guard !on || !off else { throw ValidationError("Give either --on or --off.") }
             var request = ChangeBackupPlanRequest()
-            (request.tags, request.targets, request.isOn) = (all || !tag.isEmpty ? tag : nil, to?.names, on || off ? on : nil)
+            (request.tags, request.targets, request.isOn) = (all || !tag.isEmpty ? tag : nil, to.names, on || off ? on : nil)
             (request.at, request.timeZone, request.freeze) = (at, timeZone, freeze)
-            request.days = days?.names == ["all"] ? ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] : days?.names
+            request.days = days.names == ["all"] ? ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] : days.names
             (request.test, request.testText, request.testTimeoutSeconds) = (test, testText, testTimeout.map { Int($0.seconds) })
             request.everyHours = try every.map { try Self.hours($0, of: "--every") }
             request.alertAfterHours = try alertAfter.map {
                 $0 == "auto" ? 0 : try Self.hours(TimeArgument(argument: $0), of: "--alert-after")
             }
-            request.keep = try keep.map { try Self.retention($0.names) }
+            request.keep = try keep.names.map(Self.retention)
             return request
         }
 

@@ -13,7 +13,7 @@ struct FirstBootArguments: ParsableArguments {
     @Option(help: ArgumentHelp("The guest's gateway.", valueName: "address"))
     var gateway: String?
     @Option(help: ArgumentHelp("The guest's name servers.", valueName: "address,address"))
-    var dns: NameListArgument?
+    var dns: [NameListArgument] = []
 
     func validate() throws {
         if let ip, !ip.contains("/") {
@@ -24,13 +24,13 @@ struct FirstBootArguments: ParsableArguments {
         }
     }
 
-    var isEmpty: Bool { sshKey.isEmpty && ip == nil && dns == nil }
+    var isEmpty: Bool { sshKey.isEmpty && ip == nil && dns.isEmpty }
 
     /// Returns the settings; nil if there are none.
     func request() throws -> FirstBootRequest? {
         guard !isEmpty else { return nil }
         var keys: [String] = []
         for file in sshKey { keys += try PublicKeys.read(try ConfigurationFile.text(file), file: file) }
-        return FirstBootRequest(keys: keys.isEmpty ? nil : keys, address: ip, gateway: gateway, nameServers: dns?.names)
+        return FirstBootRequest(keys: keys.isEmpty ? nil : keys, address: ip, gateway: gateway, nameServers: dns.names)
     }
 }

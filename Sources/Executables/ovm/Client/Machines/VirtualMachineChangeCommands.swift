@@ -13,8 +13,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Use --preferred to restrict a virtual machine to certain servers. The machine never starts on other servers. To allow all \
             servers again, use --preferred "".
 
-            Changing --preferred does not move local disks. To move a virtual machine with local disks to another server, see "Move a \
-            machine with local disks" in docs/how-to/machines.md.
+            Changing --preferred does not move local disks. `ovm vm migrate` takes those of the pool along to another server.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
@@ -60,11 +59,11 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             "The servers on which the virtual machine may run. This is a strict limit, not just a preference.",
             valueName: "server,server"),
         completion: .serverLists)
-    var preferred: NameListArgument?
+    var preferred: [NameListArgument] = []
     @Option(help: ArgumentHelp("Rules to add the virtual machine to.", valueName: "rule,rule"), completion: .ruleLists)
-    var addRule: NameListArgument?
+    var addRule: [NameListArgument] = []
     @Option(help: ArgumentHelp("Rules to remove the virtual machine from.", valueName: "rule,rule"), completion: .ruleLists)
-    var removeRule: NameListArgument?
+    var removeRule: [NameListArgument] = []
     @OptionGroup var start: AutostartArguments
     @OptionGroup var configured: ConfiguredArguments
     @Option(help: ArgumentHelp("The account that the virtual machine belongs to.", valueName: "account"), completion: .accountNames)
@@ -75,7 +74,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     func validate() throws {
         let isSized = memory != nil || vcpus != nil
         let hasChanges =
-            isSized || preferred != nil || addRule != nil || removeRule != nil || !start.isEmpty || !configured.isEmpty
+            isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
         if owner != nil || group != nil {
             guard !hasChanges else {
                 throw ValidationError(
@@ -91,8 +90,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     func run() async throws {
         guard owner == nil && group == nil else { return try await assign() }
         var request = ChangeMachineRequest(
-            memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, preferredServers: preferred?.names, addRules: addRule?.names,
-            removeRules: removeRule?.names, force: force ? true : nil, autostart: start.isOn, startOrder: start.startOrder,
+            memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, preferredServers: preferred.names, addRules: addRule.names,
+            removeRules: removeRule.names, force: force ? true : nil, autostart: start.isOn, startOrder: start.startOrder,
             startDelaySeconds: start.delaySeconds, maximumMemoryMiB: configured.maxmem?.mebibytes,
             maximumVirtualCPUs: configured.maxvcpus, bootOrder: configured.boot, onCrash: configured.onCrash?.rawValue,
             display: configured.vnc.map { $0 == .on }, description: configured.description)

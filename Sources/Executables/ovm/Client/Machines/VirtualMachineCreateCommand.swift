@@ -47,7 +47,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             """,
             valueName: "server,server"),
         completion: .serverLists)
-    var preferred: NameListArgument?
+    var preferred: [NameListArgument] = []
     @OptionGroup var autostart: AutostartArguments
     @Option(
         help: ArgumentHelp("Share the virtual machine with this group (default: your group, if you have only one).", valueName: "group"),
@@ -76,7 +76,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let firstBoot = try boot.request()
             var request = CreateMachineRequest(
-                configuration: text, preferredServers: preferred?.names, name: name, autostart: autostart.isOn,
+                configuration: text, preferredServers: preferred.names, name: name, autostart: autostart.isOn,
                 startOrder: autostart.startOrder, startDelaySeconds: autostart.delaySeconds, group: group, firstBoot: firstBoot,
                 start: start ? true : nil)
             request.protect = autostart.protect?.rawValue

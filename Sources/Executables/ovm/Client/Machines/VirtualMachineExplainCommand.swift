@@ -35,17 +35,17 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("Assume that these servers and their virtual machines are gone.", valueName: "server,server"),
         completion: .serverLists)
-    var without: NameListArgument?
+    var without: [NameListArgument] = []
     @Option(
         help: ArgumentHelp("With -f: assume that the virtual machine has these preferred servers.", valueName: "server,server"),
         completion: .serverLists)
-    var preferred: NameListArgument?
+    var preferred: [NameListArgument] = []
     @Option(help: ArgumentHelp("With -f: assume that the virtual machine has this tag. Repeatable.", valueName: "key[=value]"))
     var tag: [String] = []
 
     func validate() throws {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
-        guard file != nil || preferred == nil && tag.isEmpty else {
+        guard file != nil || preferred.isEmpty && tag.isEmpty else {
             throw ValidationError(
                 """
                 In this command, you can use --preferred or --tag only with -f FILE. For a virtual machine that is \
@@ -63,7 +63,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
                 explanation = try await client.explain(request)
             } else {
                 explanation = try await client.explain(
-                    name ?? "", memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, without: without?.names ?? [])
+                    name ?? "", memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, without: without.names ?? [])
             }
             try console.show(explanation) { ExplanationText.text(of: explanation) }
         }
@@ -72,7 +72,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     /// Makes the request for a vm.cfg. The name is then that of the assumed virtual machine.
     private func request(of file: String) throws -> ExplainRequest {
         ExplainRequest(
-            configuration: try ConfigurationFile.text(file), preferredServers: preferred?.names, name: name,
-            tags: tag.isEmpty ? nil : tag, memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, without: without?.names)
+            configuration: try ConfigurationFile.text(file), preferredServers: preferred.names, name: name,
+            tags: tag.isEmpty ? nil : tag, memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, without: without.names)
     }
 }

@@ -42,6 +42,10 @@ struct VirtualMachineExportCommand: AsyncParsableCommand {
 
     func validate() throws {
         if noDownload, to != nil { throw ValidationError("--no-download saves no file. Omit --to.") }
+        let meant = Format.allCases.first { to?.hasSuffix(".\($0.rawValue)") == true || $0 == .raw && to?.hasSuffix(".img") == true }
+        if let meant, meant != format {
+            throw ValidationError("The name of the file does not fit the format \(format). Add --format \(meant), or choose another name.")
+        }
     }
 
     func run() async throws {

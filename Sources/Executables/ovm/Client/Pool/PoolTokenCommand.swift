@@ -24,13 +24,13 @@ struct PoolTokenCommand: AsyncParsableCommand {
             help: ArgumentHelp(
                 "The new server's roles: 'vm' to run virtual machines, 'utility' to copy disks (default: both).", valueName: "vm,utility"),
             completion: .list(["vm", "utility", "vm,utility"]))
-        var role: NameListArgument?
+        var role: [NameListArgument] = []
         @Option(help: ArgumentHelp("The token's lifetime, such as 30m or 2d (default: 3h, at most 30d).", valueName: "time"))
         var ttl: TimeArgument?
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let made = try await client.createToken(CreateTokenRequest(roles: role?.names, ttlSeconds: ttl?.seconds))
+                let made = try await client.createToken(CreateTokenRequest(roles: role.names, ttlSeconds: ttl?.seconds))
                 try console.show(made) { made.token + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
                     let roles = made.roles.joined(separator: ", ")

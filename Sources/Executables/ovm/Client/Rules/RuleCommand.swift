@@ -69,19 +69,19 @@ struct RuleCommand: AsyncParsableCommand {
         @Flag(help: "Make the rule a preference, which the pool follows if possible.")
         var soft = false
         @Option(help: ArgumentHelp("The virtual machines to which the rule applies.", valueName: "name,name"), completion: .machineLists)
-        var vm: NameListArgument?
+        var vm: [NameListArgument] = []
         @Option(help: ArgumentHelp("Apply the rule to virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
         var tag: [String] = []
 
         func validate() throws {
-            guard vm != nil || !tag.isEmpty else { throw ValidationError("Choose the rule's virtual machines with --vm or --tag.") }
+            guard !vm.isEmpty || !tag.isEmpty else { throw ValidationError("Choose the rule's virtual machines with --vm or --tag.") }
         }
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let made = try await client.createRule(
                     CreateRuleRequest(
-                        name: name, kind: kind.word, strength: soft ? "soft" : "hard", machines: vm?.names, tags: tag.isEmpty ? nil : tag))
+                        name: name, kind: kind.word, strength: soft ? "soft" : "hard", machines: vm.names, tags: tag.isEmpty ? nil : tag))
                 try console.confirm(made, RuleText.sentence(of: made))
             }
         }
@@ -156,16 +156,16 @@ struct RuleCommand: AsyncParsableCommand {
         @Argument(help: "The rule's name.", completion: .ruleNames) var name: String
         @Flag var strength: Strength?
         @Option(help: ArgumentHelp("Virtual machines to add to the rule.", valueName: "name,name"), completion: .machineLists)
-        var add: NameListArgument?
+        var add: [NameListArgument] = []
         @Option(help: ArgumentHelp("Virtual machines to remove from the rule.", valueName: "name,name"), completion: .machineLists)
-        var remove: NameListArgument?
+        var remove: [NameListArgument] = []
         @Option(help: ArgumentHelp("Also apply the rule to virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
         var addTag: [String] = []
         @Option(help: ArgumentHelp("Stop applying the rule to virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
         var removeTag: [String] = []
 
         func validate() throws {
-            guard strength != nil || add != nil || remove != nil || !addTag.isEmpty || !removeTag.isEmpty else {
+            guard strength != nil || !add.isEmpty || !remove.isEmpty || !addTag.isEmpty || !removeTag.isEmpty else {
                 throw ValidationError("Nothing to change. Add --hard, --soft, --add, --remove, --add-tag or --remove-tag.")
             }
         }
@@ -175,7 +175,7 @@ struct RuleCommand: AsyncParsableCommand {
                 let rule = try await client.changeRule(
                     name,
                     ChangeRuleRequest(
-                        strength: strength?.rawValue, addMachines: add?.names, removeMachines: remove?.names,
+                        strength: strength?.rawValue, addMachines: add.names, removeMachines: remove.names,
                         addTags: addTag.isEmpty ? nil : addTag, removeTags: removeTag.isEmpty ? nil : removeTag))
                 try console.confirm(rule, RuleText.sentence(of: rule, "changed"))
             }
