@@ -191,6 +191,25 @@ struct RestoreTests {
         #expect(try ovm.disks(of: "web") == saved && ovm.identity(of: "web") == identity)
     }
 
+    @Test("a viewer finds no password in a snapshot, and a user backs up no file behind a link")
+    func keepsSecrets() throws {
+        let (pool, admin) = try pool()
+        let (viewer, user) = (try account("vera", "--role viewer", in: pool), try account("ulla", "--role user", in: pool))
+        let (folder, file) = ("\(scene.folder)/users", "\(scene.folder)/thief.cfg")
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        try FileManager.default.createSymbolicLink(atPath: "\(folder)/link.img", withDestinationPath: key)
+        try "name = 'thief'\nmemory = 64\ntype = 'hvm'\nvncpasswd = 'geheim'\n".write(toFile: file, atomically: true, encoding: .utf8)
+        try admin("pool set --allow-disk-path \(folder)")
+        for line in ["vm create -f \(file)", "disk create own --size 1M", "vm disk attach thief own", "snapshot create thief one"] {
+            try user(line)
+        }
+        try user("vm disk attach thief \(folder)/link.img,raw,xvdb,w")
+
+        let shown = try [viewer, user].map { try $0("snapshot show thief one -o json").contains("geheim") }
+
+        #expect(try shown == [false, true] && user.run("backup run thief").status == 1)
+    }
+
     @Test("a damaged backup fails its restore, and leaves the machine as it was")
     func refusesDamage() throws {
         let (pool, ovm) = try pool()

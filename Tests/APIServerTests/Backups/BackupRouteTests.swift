@@ -71,7 +71,39 @@ struct BackupRouteTests {
         #expect(try await [delete(1), delete(3), delete(2), delete(2, "?force=true"), delete(0)] == [403, 404, 409, 202, 202])
     }
 
-    @Test("the backups of a deleted machine belong to its group, and no token of a lower scope uses those of others")
+    @Test("an administrator's token with the scope user cannot use the backups that it sees")
+    func checksScope() async throws {
+        let scene = try await scene()
+        let (state, name) = (await scene.gateway.state, try #require(BackupName("nas")))
+        let uuid = try #require(state.machines[VirtualMachineID(2)]?.uuid)
+        let subject = BackupSubject(kind: .machine, identifier: uuid, name: "n", labels: ["pool": Scene.pool, "machine": "9"])
+        let stored = StoredBackup(id: String(repeating: "7", count: 64), subject: subject, time: .zero, sequence: 1, disks: [])
+        backups.listing.withLock { $0 = [BackupListing(target: name, backups: [ListedBackup(stored, at: name)])] }
+        let token = #"{"tokenDigest": "\#(Scene.digest("weak-secret").hexadecimal)", "scope": "user"}"#
+        try #require(try await scene.send("POST", "/v1/accounts/admin/tokens", token).status == 201)
+
+        #expect(try await scene.send("POST", "/v1/backups/77777777/attach", #"{"vm": "secret"}"#, as: "weak").status == 403)
+    }
+
+    @Test("a user's manual backups have a limit for each machine, and one for all deleted machines of the group")
+    func limitsBackups() async throws {
+        let state = await (try scene()).gateway.state
+        let (web, target) = (try #require(state.machines[VirtualMachineID(2)]), try #require(state.backups.targetsInOrder.first))
+        var operation = BackupOperation(work: .backUp(web.id, run: nil, freezes: false), target: target, pool: try #require(state.pool))
+        (operation.machine, operation.isLimited) = (web, true)
+        func excess(_ count: Int, _ changes: [String: String]) -> String? {
+            let labels = ListedBackup.labels(for: operation, isFrozen: false).merging(changes) { $1 }
+            let subject = BackupSubject(kind: .machine, identifier: web.uuid, name: "n", labels: labels)
+            let backup = StoredBackup(id: "1", subject: subject, time: .zero, sequence: 1, disks: [])
+            return operation.excess(among: Array(repeating: backup, count: count)) { state.machines[$0] != nil }?.code
+        }
+
+        #expect(
+            [excess(9, [:]), excess(10, ["machine": "9", "group": "99"]), excess(10, ["plan": "p", "slot": "1"])] == [nil, nil, nil])
+        #expect([excess(10, [:]), excess(10, ["machine": "9"])] == ["too-many-manual-backups", "too-many-backups-of-deleted"])
+    }
+
+    @Test("the backups of a deleted machine belong to its group")
     func checksOwners() async throws {
         let scene = try await scene()
         let (state, name) = (PoolView(await scene.gateway.state, seenBy: .everything), try #require(BackupName("nas")))

@@ -250,7 +250,8 @@ package final class SimulatedLeases {
             if pool.servers[server.id]?.host.isBarred == true { return "Server \(server.id) is barred from the storage." }
             if server.lease.order != nil { return "Server \(server.id) has an order to give up its machines." }
         }
-        let left = checks.stillFrozen.first { holders[$0.server] != nil }
+        // A server that was fenced and then removed must never thaw.
+        let left = checks.stillFrozen.first { holders[$0.server] != nil && pool.checks.reference.servers[$0.server]?.isRemoved == false }
         return left.map { "Virtual machine \($0.machine) stays paused on server \($0.server) after a freeze." }
     }
 }
