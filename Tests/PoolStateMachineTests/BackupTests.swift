@@ -100,7 +100,7 @@ import Testing
         #expect(pool.table.job(second)?.server == PoolScene.two && pool.alerts(afterHours: 0) == ["alert-backup-target-fails"])
     }
 
-    @Test("the retention waits while the last check of the target has failed", arguments: [true, false])
+    @Test("the retention waits while the last check of the target has failed, and the next check reads all", arguments: [true, false])
     func keepsBackupsOfDamagedTarget(isDamaged: Bool) throws {
         var pool = try Pool()
         let check = pool.scene.apply(.backup(.begin(.check(readsAll: false), target: pool.name)))
@@ -112,6 +112,8 @@ import Testing
         pool.beginDue()
 
         #expect(pool.table.jobs.map(\.work) == (isDamaged ? [] : [.expire]))
+        pool.scene.apply(.backup(.begin(.check(readsAll: false), target: pool.name)))
+        #expect(pool.table.jobs.last?.work == .check(readsAll: isDamaged))
     }
 
     @Test("a deleted backup is no longer the last good one")

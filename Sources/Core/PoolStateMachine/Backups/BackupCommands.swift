@@ -22,6 +22,10 @@ enum BackupCommands {
             guard let name = target ?? state.backups.plans(of: machine).first?.definition.targets.first ?? state.backups.targets.keys.min()
             else { throw Refused(.backupConflict, .noBackupTarget) }
             return try begin(.backUp(machine.id, run: nil, freezes: freezes), at: name, owners: nil, &state)
+        case .begin(.check(let readsAll), let target):
+            // A quarter of the data may lack the damage. Its check would end the alert, and let the retention go on.
+            let hasFailed = try !state.backups.target(target).checkFailure.isEmpty
+            return try begin(.check(readsAll: readsAll || hasFailed), at: target, owners: nil, &state)
         case .begin(let work, let target): return try begin(work, at: target, owners: nil, &state)
         case .forget(let backups, let target, let owners): return try begin(.forget(backups), at: target, owners: owners, &state)
         }
