@@ -119,11 +119,24 @@ test-moves: release ## Move the disks of a writing guest, and migrate it between
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/moves.sh $(OVM)
 
+.PHONY: test-networks
+test-networks: release ## Test networks, filters and cloud-init in emulated Xen servers (as root; PARTS='filter cloud hvm')
+	Deploy/install-packages.sh laboratory
+	Deploy/install-packages.sh cloud-init
+	Tests/XenLab/build-image.sh
+	Tests/XenLab/networks.sh $(OVM) $(PARTS)
+
 test-storage: release ## Test the storage on a real LVM thin pool, on NFS 4.2 and on a SAN, in emulated servers
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/storage.sh $(OVM)
 	Tests/XenLab/san.sh $(OVM)
+
+.PHONY: test-cloud-init
+test-cloud-init: deps ## Boot Debian's cloud-init with our seed images in QEMU (as root, 10 minutes for each of RELEASES)
+	@Deploy/install-packages.sh cloud-init
+	$(BUILD_TESTS)
+	for release in $(RELEASES); do Tests/CloudInit/test.sh $$release swift test --skip-build --filter writeGuestSeeds || exit; done
 
 .PHONY: test-backup
 test-backup: deps ## Test backups with a real SSH server, a real S3 server with object lock, and two versions of restic (as root)
@@ -160,6 +173,7 @@ bench: release ## Measure writes, reads, failovers, power cuts, hostile clients,
 	Tests/Benchmarks/routes.py $(OVM) --json .build/bench-routes.json
 	Tests/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
 	Tests/Benchmarks/backup.py $(OVM) --json .build/bench-backup.json
+	Tests/Benchmarks/network.py --json .build/bench-network.json
 	@$(MAKE) --no-print-directory deps-web
 	.build/web/bin/python Tests/Benchmarks/pages.py $(OVM) --json .build/bench-pages.json
 

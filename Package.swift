@@ -103,6 +103,7 @@ let core: [Target] = [
 
 let ports: [Target] = [
     module("AgentPorts", layer: "Ports", mayImport: ["Leases", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
+    module("NetworkPorts", layer: "Ports", mayImport: ["PoolModel"]),
     module("APIDocuments", layer: "Ports", mayImport: ["PoolModel"]),
     module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
 ]
@@ -130,7 +131,11 @@ let adapters: [Target] = [
     module("ConsoleStreams", layer: "Adapters", mayImport: ["AgentPorts", "OpenSSLTransport", "NIOCore", "NIOWebSocket"]),
     module(
         "SimulatedHost", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "AgentCore", "Leases", "VMConfigFile", "ConsoleStreams", "NIOCore", "NIOPosix"]),
+        mayImport: [
+            "AgentPorts", "PoolModel", "AgentCore", "Leases", "VMConfigFile", "ConsoleStreams", "NetworkPorts", "NIOCore", "NIOPosix",
+        ]),
+    module("HostNetworks", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
+    module("SeedImages", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
     module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
     module("PrometheusMetrics", layer: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
     module("UsageRecords", layer: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
@@ -175,7 +180,7 @@ let services: [Target] = [
         "APIServer", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
-            "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics", "Backups",
+            "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics", "Backups", "NetworkPorts",
             "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics",
             "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
@@ -202,6 +207,9 @@ let services: [Target] = [
             "Logging",
         ]),
     module(
+        "Networks", layer: "Services",
+        mayImport: ["AgentCore", "AgentPorts", "NetworkPorts", "PoolModel", "PoolStateMachine", "VMConfigFile", "Logging"]),
+    module(
         "OpenIDConnect", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "OpenSSLTransport", "Logging", "NIOCore",
@@ -216,7 +224,7 @@ let services: [Target] = [
         "ServerDoctor", layer: "Services",
         mayImport: [
             "APIClient", "AgentPorts", "APIDocuments", "PoolModel", "ServerEnvironment", "DiskImages", "VolumeStorage", "CLinuxClock",
-            "BackupStore",
+            "BackupStore", "NetworkPorts", "SeedImages",
             "Logging", "NIOCore", "NIOPosix", "NIOHTTP1", "SystemBasics",
         ]),
     module(
@@ -236,7 +244,7 @@ let executables: [Target] = [
         dependencies: dependencies([
             "AgentPorts", "AgentCore", "AgentRuntime", "ConsoleStreams", "PeerNetworking", "APIServer", "APIClient", "OpenIDConnect",
             "PoolSetup", "ServerDoctor", "SimulationKit", "Alerting", "Backups", "BackupStore",
-            "LeaseDevices", "Leases", "PoolMessages",
+            "LeaseDevices", "Leases", "PoolMessages", "Networks", "NetworkPorts", "HostNetworks", "SeedImages",
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
@@ -317,6 +325,11 @@ let testTargets: [Target] = [
         of: "Alerting",
         alsoImport: ["AgentCore", "AgentPorts", "PoolModel", "PoolMessages", "PoolStateMachine", "ServerEnvironment", "Logging"],
         exclude: ["receivers.py"]),
+    tests(of: "HostNetworks", alsoImport: ["NetworkPorts", "PoolModel", "SystemBasics"], exclude: ["Golden"]),
+    tests(of: "SeedImages", alsoImport: ["NetworkPorts", "PoolModel", "SystemBasics"]),
+    tests(
+        of: "Networks",
+        alsoImport: ["AgentCore", "AgentPorts", "NetworkPorts", "PoolModel", "PoolStateMachine", "VMConfigFile", "Logging"]),
     tests(of: "Backups", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(of: "ServerDoctor", alsoImport: ["AgentPorts", "APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(

@@ -12,8 +12,8 @@ case $purpose in
   demo) packages=("${program[@]}" restic) ;;
   # openssl is the program: a test checks our certificates with it. The tests of the storage download with curl, and make small XFS file
   # systems. The last five are for the import of disk images and for backups; servers need them, too.
-  # The test of the storage bar needs iproute2 and libnftables1. The tests of alerts send mail to aiosmtpd.
-  build) packages=("${program[@]}" iproute2 libnftables1 openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
+  # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
+  build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
     packages+=(qemu-utils bubblewrap xorriso restic openssh-client) ;;
   # For `make test-backup`. The SSH server is only unpacked: see install-servers.sh in Tests/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
@@ -27,11 +27,13 @@ case $purpose in
   package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap debian-archive-keyring) ;;
   # For Tests/Server. grub-pc-bin has only files: it does not change how this computer boots.
   servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
+  # For `make test-cloud-init`.
+  cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
   # For Tests/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
-  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime) ;;
+  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime gcc libc6-dev) ;;
   # For Tests/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
-  benchmarks) packages=(wrk python3 nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup) ;;
+  benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup) ;;
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
   # For Tests/Chaos, which gives each server a network namespace.
   chaos) packages=(python3 iproute2 nftables util-linux) ;;
@@ -40,7 +42,7 @@ case $purpose in
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types model package servers laboratory benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types model package servers cloud-init laboratory benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

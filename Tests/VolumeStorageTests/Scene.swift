@@ -50,8 +50,6 @@ final class PretendedImages: ImageWork {
     ) async throws(VolumeError) {
         try await converting(draft)
     }
-
-    func writeFirstBoot(_ settings: FirstBoot, to draft: String) async throws(VolumeError) { write(settings.hostName, to: draft) }
 }
 
 /// The storage of one agent, with a repository in a folder.

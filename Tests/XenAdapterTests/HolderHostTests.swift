@@ -51,7 +51,7 @@ struct HolderHostTests {
             Self.shell(
                 """
                 mkdir \(root); cd \(root)
-                for port in eth0 vif3.0 web web-emu; do mkdir -p $port/brport; echo 1 > $port/carrier; done
+                for port in eth0 vif3.0 web web-emu ovmvx1; do mkdir -p $port/brport; echo 1 > $port/carrier; done
                 mkdir web/device eth1; echo backend/vif/4/0 > web/device/nodename; echo 0x1002 > web-emu/tun_flags
                 echo 1 > eth1/carrier; echo \(hasCarrier ? 1 : 0) > eth0/carrier
                 """))

@@ -86,22 +86,6 @@ package struct DiskImageTool: Sendable {
         }
     }
 
-    /// Makes an ISO file with the label `cidata`, from which cloud-init takes the settings of a first boot.
-    ///
-    /// - Parameter draft: a file that does not exist yet. After a failure, it is gone.
-    package func writeFirstBoot(_ settings: FirstBoot, to draft: String) async throws(VolumeError) {
-        let documents = try FirstBootDocuments(settings, instance: UUID().uuidString.lowercased())
-        try await threads.run { (stop) throws(VolumeError) in
-            let folder = try TemporaryFolder(documents.files)
-            let target = try DraftFile(draft, bytes: 0)
-            let end = ContinuousClock.now + limits.inspection
-            _ = try sandbox.output(of: .makeCD(of: documents.files.map(\.name), in: folder.path, to: draft)) { () throws(VolumeError) in
-                try Self.check(stop, until: end, "prepare the settings for the machine's first boot")
-            }
-            target.keep()
-        }
-    }
-
     /// Lets the draft use the blocks that the image already has on the storage, so that no data is read or written.
     ///
     /// - Returns: false if the image must be converted. The draft is then still empty.

@@ -24,9 +24,6 @@ package protocol ImageWork: Sendable {
         _ disk: ExportSource, at path: String, as format: PackageMember.Format, to draft: String, bytesPerSecond: Int64,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError)
-
-    /// Makes an ISO file in a file that does not exist yet.
-    func writeFirstBoot(_ settings: FirstBoot, to draft: String) async throws(VolumeError)
 }
 
 extension DiskImageTool: ImageWork {}

@@ -19,20 +19,6 @@ extension VolumeStorage {
         }
     }
 
-    /// Makes the ISO file in a temporary file, and then copies it. So it can also be a volume of a thin pool.
-    func writeFirstBoot(_ work: Work, _ settings: FirstBoot) async throws(StorageStop) -> StorageFindings {
-        try await make(work, size: .zero) { () throws(StorageStop) in
-            let scratch = try ScratchFolder()
-            try await refusing { () throws(VolumeError) in try await self.images.writeFirstBoot(settings, to: scratch.file) }
-            try await threads.run { (_) throws(StorageStop) in
-                let image = try scratch.read()
-                let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: Int64(image.count), sharing: nil)
-                try draft.file.write(image)
-            }
-            return nil
-        }
-    }
-
     private func refusing(_ work: @Sendable () async throws(VolumeError) -> Void) async throws(StorageStop) {
         do throws(VolumeError) { try await work() } catch { throw Task.isCancelled ? .cancelled : .failed(error) }
     }

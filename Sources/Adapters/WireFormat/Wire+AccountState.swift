@@ -19,6 +19,7 @@ extension WireAccountState {
         tokens = account.tokens.map { WireAccountTokenState($0) }
         groups = account.groups.map(\.number)
         if let identity = account.externalIdentity { externalIdentity = WireExternalIdentity(identity) }
+        keys = account.keys
         changedAt = account.changedAt.number
     }
 
@@ -31,6 +32,7 @@ extension WireAccountState {
         account.tokens = try tokens.converted { (wire) throws(WireError) in try wire.model() }
         account.groups = groups.map(GroupID.init)
         if hasExternalIdentity { account.externalIdentity = externalIdentity.model }
+        account.keys = keys
         account.changedAt = LogIndex(changedAt)
         return account
     }

@@ -131,6 +131,7 @@ extension WireAccountRequest {
         case .setExpiry(let lifetime?): .lifetimeMilliseconds(lifetime)
         case .setExpiry(nil): .removeExpiry(true)
         case .setExternalIdentity(let identity?): .externalIdentity(WireExternalIdentity(identity))
+        case .changeKeys(let change): .keys(WireListChange(change) { $0 })
         case .setExternalIdentity(nil): .removeExternalIdentity(true)
         }
     }
@@ -150,6 +151,7 @@ extension WireAccountRequest {
         case .lifetimeMilliseconds(let lifetime): return .setExpiry(lifetimeMilliseconds: lifetime)
         case .removeExpiry: return .setExpiry(lifetimeMilliseconds: nil)
         case .externalIdentity(let identity): return .setExternalIdentity(identity.model)
+        case .keys(let wire): return .changeKeys(try wire.model { (key) throws(WireError) in key })
         case .removeExternalIdentity: return .setExternalIdentity(nil)
         case nil: throw .unknown("account.request")
         }

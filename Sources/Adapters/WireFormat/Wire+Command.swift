@@ -48,6 +48,7 @@ extension WireCommand {
         case .lease(let server, let session, let report): .leaseReported(WireLeaseReported(server, session, report))
         case .rotateAuthority: .rotateAuthority(true)
         case .backup(let command): .backup(WireBackupCommand(command))
+        case .network(let command): .network(WireNetworkCommand(command))
         case .alerts(let command): .alerts(WireAlertCommand(command))
         case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
         case .replaceAuthority(let authority, let index):
@@ -166,6 +167,7 @@ extension WireCommand {
         case .createRule(let wire): return .createRule(try wire.model())
         case .rotateAuthority: return .rotateAuthority
         case .backup(let wire): return .backup(try wire.model())
+        case .network(let wire): return .network(try wire.model())
         case .alerts(let wire): return .alerts(try wire.model())
         case .setCertificate(let wire): return .setCertificate(wire.hasCertificate ? try wire.certificate.model() : nil)
         case .replaceAuthority(let wire): return .replaceAuthority(try wire.authority.model(), asOf: LogIndex(wire.asOf))
@@ -239,10 +241,12 @@ extension WireCreateMachine {
         volumes = definition.volumes.map { WireCreateVolume($0) }
         startsWhenReady = definition.startsWhenReady
         if definition.protection != .auto { protection = definition.protection.rawValue }
+        if let settings = definition.cloudInit { cloudInit = WireCloudInit(settings) }
+        firewall = definition.firewall.map(\.description)
     }
 
     func model() throws(WireError) -> MachineDefinition {
-        MachineDefinition(
+        var definition = MachineDefinition(
             name: try WireField.machineName(name, "machine.name"), uuid: uuid.model, configuration: configuration,
             requirements: try requirements.model(),
             preferredServers: try preferredServers.converted(WireField.member),
@@ -251,6 +255,9 @@ extension WireCreateMachine {
             hostSettings: hasHostSettings ? try hostSettings.model() : nil,
             volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() }, startsWhenReady: startsWhenReady,
             protection: hasProtection ? try WireField.choice(protection, "machine.protection") : .auto)
+        if hasCloudInit { definition.cloudInit = CloudInit(hostName: "").changed(by: try cloudInit.model()) }
+        definition.firewall = try firewall.converted(WireField.firewallRule)
+        return definition
     }
 }
 

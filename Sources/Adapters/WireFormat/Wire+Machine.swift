@@ -13,7 +13,10 @@ extension WireMachineState {
             if let other = machine.configuredName { $0.configuredName = other }
             if machine.protection != .auto { $0.protection = machine.protection.rawValue }
             if machine.autostart != AutostartSettings() { $0.autostart = WireAutostart(machine.autostart) }
+            if let settings = machine.cloudInit { $0.cloudInit = WireCloudInit(settings) }
+            $0.firewall = machine.firewall.map(\.description)
         }
+        (ports, portsChangedAt) = (machine.ports.map { WirePortObservation($0) }, machine.portsChangedAt.number)
         preferredServers = machine.preferredServers.map(\.number)
         phase = WireMachinePhase(machine.phase)
         cause = WireMessage(machine.cause)
@@ -46,7 +49,8 @@ extension WireMachineState {
         if hasOwner { machine.owner = AccountID(owner) }
         if hasGroup { machine.group = GroupID(group) }
         if hasAwaitedStart { machine.awaitedStart = try awaitedStart.model() }
-        machine.isLocked = isLocked
+        (machine.isLocked, machine.portsChangedAt) = (isLocked, LogIndex(portsChangedAt))
+        machine.ports = try ports.converted { (wire) throws(WireError) in try wire.model() }
         machine.leftovers = try leftovers.converted { (wire) throws(WireError) in try wire.model() }
         if hasMigratedAtMilliseconds { machine.migratedAt = PoolTime(milliseconds: migratedAtMilliseconds) }
         for tag in tags { machine.tags[try WireField.tagKey(tag.key, "tag.key")] = tag.value }

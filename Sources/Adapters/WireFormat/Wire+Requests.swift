@@ -21,6 +21,7 @@ extension WireMachineRequest {
         case .change(let change): self.change = WireChangeMachine(change)
         case .changeDevice(let change): changeDevice = WireChangeDevice(change)
         case .snapshot(let request): snapshot = WireSnapshotRequest(request)
+        case .guest(let request): guest = WireGuestRequest(request)
         case .putTag(let key, let value):
             putTag = .with {
                 $0.key = key.text
@@ -54,6 +55,7 @@ extension WireMachineRequest {
         case .change(let change): return .change(try change.model())
         case .changeDevice(let change): return .changeDevice(try change.model())
         case .snapshot(let wire): return .snapshot(try wire.model())
+        case .guest(let wire): return .guest(try wire.model())
         case .putTag(let tag): return .putTag(try WireField.tagKey(tag.key, "tag.key"), tag.value)
         case .deleteTag(let key): return .deleteTag(try WireField.tagKey(key, "tag.key"))
         case .openConsole(let console): return .openConsole(PlacementEpoch(console.epoch), try console.kindModel())

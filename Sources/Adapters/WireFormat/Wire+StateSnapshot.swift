@@ -32,6 +32,7 @@ extension WirePoolStateSnapshot {
         chosenVoters = parts.settings.voters.map(\.number)
         if let web = parts.authority.web { webCertificate = WireWebCertificate(web) }
         if !parts.backups.targets.isEmpty { backups = WireBackupState(parts.backups) }
+        if parts.networks != NetworkTable() || !parts.releasedAddresses.isEmpty { networks = WireNetworkState(parts) }
         if parts.alerts != AlertTable() { alerts = WireAlertState(parts.alerts) }
         membersChangedAt = parts.membersChangedAt.number
         servers = parts.servers.map { WireServerState($0) }
@@ -78,6 +79,7 @@ extension WirePoolStateSnapshot {
         }
         if hasWebCertificate { parts.authority.web = try webCertificate.model() }
         if hasBackups { parts.backups = try backups.model() }
+        if hasNetworks { (parts.networks, parts.releasedAddresses) = try networks.model() }
         if hasAlerts { parts.alerts = try alerts.model() }
         parts.membersChangedAt = LogIndex(membersChangedAt)
         parts.servers = try servers.converted { (wire) throws(WireError) in try wire.model() }

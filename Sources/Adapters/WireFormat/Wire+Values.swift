@@ -120,13 +120,14 @@ extension WireFacts {
         if let facts = facts.processor { processor = WireProcessor(facts) }
         if let time = facts.slowWriteTime { slowWriteMilliseconds = time.wholeNanoseconds / 1_000_000 }
         repositories = facts.repositories.map { WireRepositorySighting($0) }
+        networkFaults = facts.networkFaults.map { fault in .with { ($0.network, $0.cause) = (fault.network.text, fault.cause) } }
         failedChecks = facts.failedChecks.codes
         failedRepositories = facts.failedChecks.repositories.map { WireUuid($0) }
     }
 
     func model() throws(WireError) -> PoolModel.ServerFacts {
         guard cards.count <= 256, bridges.count <= 1_024, storageRoots.count <= 256, domainTypes.count <= 16,
-            repositories.count <= PoolLimits.repositories
+            repositories.count <= PoolLimits.repositories, networkFaults.count <= NetworkLimits.networks
         else {
             throw .outOfRange("facts")
         }
@@ -153,7 +154,10 @@ extension WireFacts {
         if hasSlowWriteMilliseconds {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))
         }
-        return facts
+        let faults = try networkFaults.converted { (wire) throws(WireError) in
+            NetworkFault(network: try WireField.networkName(wire.network), cause: wire.cause)
+        }
+        return facts.offering(facts.bridges, except: faults)
     }
 }
 
@@ -163,12 +167,20 @@ extension WireInterface {
         bridge = interface.bridge
         kilobitsPerSecond = Int64(interface.rate.count)
         if let known = interface.address { address = known }
+        if let tag = interface.vlan { vlan = UInt32(clamping: tag) }
+        addresses = interface.settings.addresses.map { WireStaticAddress($0) }
+        (sharedAddresses, isTrusted) = (interface.settings.sharedAddresses.map(\.description), interface.settings.isTrusted)
     }
 
     func model() throws(WireError) -> InterfaceRequirement {
-        InterfaceRequirement(
+        var interface = InterfaceRequirement(
             bridge: bridge, rate: KilobitsPerSecond(try WireField.amount(kilobitsPerSecond, "interface.kilobits_per_second")),
             address: hasAddress ? address : nil)
+        if hasVlan { interface.vlan = Int(vlan) }
+        interface.settings = InterfaceSettings(
+            addresses: try addresses.converted { (wire) throws(WireError) in try wire.model() },
+            sharedAddresses: try sharedAddresses.converted(WireField.ipAddress), isTrusted: isTrusted)
+        return interface
     }
 }
 

@@ -1,5 +1,5 @@
 import PoolModel
-import PoolStateMachine
+package import PoolStateMachine
 package import RaftCore
 
 /// The stored data of an agent. It is read entry by entry at the start, so that a long log is never in memory as a whole.
@@ -10,7 +10,7 @@ package struct StoredPool: StoredStateReader, Sendable {
     /// The state in the snapshot.
     private(set) var state = PoolState()
     /// The state after the whole log. Its last entries may never be committed.
-    private(set) var preview = PoolState()
+    package private(set) var preview = PoolState()
     /// The reason why the snapshot cannot be read.
     private(set) var failure: PoolStateDecodingError?
 

@@ -92,6 +92,8 @@ package struct Account: Hashable, Sendable {
     /// Sorted, without duplicates.
     package var groups: [GroupID] = []
     package var externalIdentity: ExternalIdentity?
+    /// The public SSH keys that its new machines get by default.
+    package var keys: [String] = []
     package var changedAt: LogIndex
 
     package init(id: AccountID, name: String, role: OperatorRole, seesWholePool: Bool) {

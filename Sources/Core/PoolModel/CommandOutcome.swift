@@ -115,6 +115,10 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     case tooManyVolumes = "too-many-volumes"
     /// The repository has too little free space.
     case storageFull = "storage-full"
+    /// The network does not exist, or the machine's group may not use it.
+    case networkNotFound = "network-not-found"
+    /// The request does not fit the pool's networks or their addresses.
+    case networkConflict = "network-conflict"
     case snapshotNotFound = "snapshot-not-found"
     case snapshotNameTaken = "snapshot-name-taken"
     case tooManySnapshots = "too-many-snapshots"
@@ -142,8 +146,8 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
             .groupNotFound, .repositoryNotFound, .volumeNotFound, .templateNotFound:
             .notFound
         case .notAllowed, .administratorNeeded, .tokenExpired, .tokenUsed, .tokenSecretWrong: .forbidden
-        case .backupNotFound: .notFound
-        case .backupConflict, .backupTargetFailed: .conflict
+        case .backupNotFound, .networkNotFound: .notFound
+        case .backupConflict, .backupTargetFailed, .networkConflict: .conflict
         case .maintenanceRefused: .conflict
         case .invalidValue: .invalid
         case .snapshotNotFound: .notFound

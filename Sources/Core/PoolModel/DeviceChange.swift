@@ -28,7 +28,7 @@ package struct DeviceOperation: Hashable, Sendable {
     package let device: String
     /// The element of the configuration's `disk` or `vif` in canonical form. If the device is removed, this is the element before the
     /// change.
-    package let element: String
+    package var element: String
     /// Whether the disk or interface is detached even if the guest does not release it.
     package let isForced: Bool
 
@@ -58,7 +58,7 @@ package struct DeviceChange: Hashable, Sendable {
     /// The text after the change, at most 64 KiB.
     package let configuration: String
     /// All interfaces after the change.
-    package let interfaces: [InterfaceRequirement]
+    package var interfaces: [InterfaceRequirement]
     /// All disks after the change, without empty CD drives.
     package let disks: [MachineDisk]
     /// The parameters of a new device that can reach the server itself. See `MachineDefinition.hostSettings`.

@@ -1,11 +1,16 @@
 /// The requirements of a virtual network interface.
 package struct InterfaceRequirement: Hashable, Sendable {
-    package let bridge: String
+    /// The name of its network, or of a bridge.
+    package var bridge: String
     /// The `rate` of the vif. It is 10 Mb/s if the configuration has none.
     package let rate: KilobitsPerSecond
     /// The MAC address, as a number. In a request, nil asks the pool for one. The interfaces of a stored machine always have one, also if
     /// its vm.cfg does not name it.
-    package let address: UInt64?
+    package var address: UInt64?
+    /// Only in a request: `vlan=` of the vm.cfg. The pool replaces it, with `bridge`, by the name of that VLAN's network.
+    package var vlan: Int?
+    /// In a request, they count only for an interface that is new in its network.
+    package var settings = InterfaceSettings()
 
     /// The assumed rate of a vif without a `rate`.
     package static let defaultRate = KilobitsPerSecond(10_000)

@@ -99,6 +99,10 @@ package indirect enum PoolCommand: Hashable, Sendable {
 
     case backup(BackupCommand)
 
+    // MARK: Networks
+
+    case network(NetworkCommand)
+
     // MARK: Joining
 
     /// Stores a join token.

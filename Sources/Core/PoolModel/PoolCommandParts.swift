@@ -169,7 +169,7 @@ package struct MachineDefinition: Hashable, Sendable {
     package let uuid: UniqueIdentifier
     /// The vm.cfg text as given, at most 64 KiB.
     package let configuration: String
-    package let requirements: MachineRequirements
+    package var requirements: MachineRequirements
     /// The servers on which the machine may run, at most 64. An empty list allows every server of the pool.
     package let preferredServers: [MemberReference]
     /// The name in the configuration if it differs from `name`, at most 255 bytes. A domain that somebody creates from the text by hand has
@@ -186,6 +186,8 @@ package struct MachineDefinition: Hashable, Sendable {
     package let volumes: [VolumeDefinition]
     /// Whether the pool starts the machine by itself as soon as its disks are complete.
     package let startsWhenReady: Bool
+    package var cloudInit: CloudInit?
+    package var firewall: [FirewallRule] = []
 
     package init(
         name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String, requirements: MachineRequirements,

@@ -71,6 +71,7 @@ package enum PoolObjectKind: String, Hashable, Sendable, CaseIterable {
     case repository
     case volume
     case template
+    case network
 }
 
 /// The kinds of events. The words are stable, and events can be filtered by them.
@@ -217,4 +218,10 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case templateCreated = "template-created"
     case templateChanged = "template-changed"
     case templateDeleted = "template-deleted"
+
+    case networkCreated = "network-created"
+    case networkChanged = "network-changed"
+    case networkDeleted = "network-deleted"
+    /// Somebody has removed the filters of guests on a server, and its agent has restored them.
+    case filtersRestored = "filters-restored"
 }

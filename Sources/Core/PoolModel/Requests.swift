@@ -36,6 +36,7 @@ package enum MachineRequest: Hashable, Sendable {
     /// once.
     case changeDevice(DeviceChange)
     case snapshot(SnapshotRequest)
+    case guest(GuestRequest)
     /// The value has at most 1,024 bytes of UTF-8.
     case putTag(TagKey, String)
     case deleteTag(TagKey)
@@ -93,6 +94,8 @@ package enum AccountRequest: Hashable, Sendable {
     /// Sets the lifetime from now on, in milliseconds. With nil the account does not expire.
     case setExpiry(lifetimeMilliseconds: Int64?)
     case setExternalIdentity(ExternalIdentity?)
+    /// Changes the public SSH keys that the account's new machines get by default.
+    case changeKeys(ListChange<String>)
 }
 
 /// A client's request about one group.
@@ -107,11 +110,23 @@ package enum GroupRequest: Hashable, Sendable {
 // the pool's format is lower. A new field of an old command needs a case of its own here, with a `where` clause.
 extension PoolCommand {
     /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
-    package static let newestFormat = 4
+    package static let newestFormat = 5
 
     /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
     package var minimumFormat: Int {
         switch self {
+        case .network: NetworkLimits.format
+        case .createMachine(let definition) where definition.hasNetworkSettings: NetworkLimits.format
+        case .restore(.create(let command, let details)): details.reduce(max(4, command.minimumFormat)) { max($0, $1.minimumFormat) }
+        case .machine(_, .changeDevice(let change)) where change.interfaces.haveNetworkSettings: NetworkLimits.format
+        case .machine(_, .change(let change)) where change.configuration?.requirements.interfaces.haveNetworkSettings == true:
+            NetworkLimits.format
+        case .createTemplate(let definition) where definition.requirements.interfaces.haveNetworkSettings: NetworkLimits.format
+        case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.haveNetworkSettings: NetworkLimits.format
+        case .restore(.attach(_, let change, _)) where change.interfaces.haveNetworkSettings: NetworkLimits.format
+        case .restore(.test(_, let definition, _)) where definition.hasNetworkSettings: NetworkLimits.format
+        case .machine(_, .snapshot(.rollBack(let rollback))) where rollback.change.requirements.interfaces.haveNetworkSettings:
+            NetworkLimits.format
         case .lease, .server(_, .fence): 3
         case .volume(_, .move): 4
         case .machine(_, .migrate(let wish)) where wish.repository != nil: 4
@@ -132,12 +147,14 @@ extension PoolCommand {
                 .openConsole, .resetStatus, .lock, .assign, .delete:
                 1
             case .snapshot: 4
+            case .guest: NetworkLimits.format
             }
         case .account(_, let request):
             switch request {
             case .revoke, .replaceToken, .addToken, .removeToken, .setPassword, .setLocked, .setRole, .setGroups, .setExpiry,
                 .setExternalIdentity:
                 1
+            case .changeKeys: NetworkLimits.format
             }
         case .server(_, .maintenance), .server(_, .declareDead), .server(_, .remove): 1
         case .server(_, .rename): 2
@@ -154,6 +171,14 @@ extension PoolCommand {
         case .template(_, .approve), .template(_, .delete): 1
         }
     }
+}
+
+extension MachineDefinition {
+    fileprivate var hasNetworkSettings: Bool { cloudInit != nil || !firewall.isEmpty || requirements.interfaces.haveNetworkSettings }
+}
+
+extension [InterfaceRequirement] {
+    fileprivate var haveNetworkSettings: Bool { contains { $0.vlan != nil || $0.settings != InterfaceSettings() } }
 }
 
 // Requests by number, for callers that have looked the object up.

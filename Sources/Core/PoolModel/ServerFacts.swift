@@ -84,11 +84,14 @@ package struct ServerFacts: Hashable, Sendable {
     /// The total memory of the server.
     package let totalMemory: Mebibytes
     /// The memory that Xen, Domain-0 and domains outside the pool use.
-    package let reservedMemory: Mebibytes
+    package private(set) var reservedMemory: Mebibytes
     /// The number of physical CPUs (hardware threads), as `xl info` counts them.
     package let processors: Int
     package let cards: [NetworkInterfaceCard]
-    package let bridges: [NetworkBridge]
+    /// With the pool's networks that are ready on the server, under their own names.
+    package private(set) var bridges: [NetworkBridge]
+    /// The other networks of the pool.
+    package private(set) var networkFaults: [NetworkFault] = []
     package let storageRoots: [StorageRoot]
     /// The domain types that the hypervisor can run, in the order of their declaration.
     package let domainTypes: [DomainType]
@@ -131,22 +134,29 @@ package struct ServerFacts: Hashable, Sendable {
         return cards + bridges + roots + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
             + (repositories.count * 2 + failedChecks.repositories.count) * perItem
             + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }
+            + networkFaults.reduce(0) { $0 + $1.cause.utf8.count + 2 * perItem }
     }
 
     /// Returns the same facts with additional memory that the pool cannot use.
     package func reserving(_ more: Mebibytes) -> ServerFacts {
-        ServerFacts(
-            totalMemory: totalMemory, reservedMemory: reservedMemory + more, processors: processors, cards: cards, bridges: bridges,
-            storageRoots: storageRoots, domainTypes: domainTypes, hypervisor: hypervisor, processor: processor,
-            repositories: repositories, failedChecks: failedChecks)
+        var facts = self
+        facts.reservedMemory = reservedMemory + more
+        return facts
     }
 
     /// Returns the same facts with the repositories that the server sees now.
     package func seeing(_ repositories: [RepositorySighting]) -> ServerFacts {
-        ServerFacts(
-            totalMemory: totalMemory, reservedMemory: reservedMemory, processors: processors, cards: cards, bridges: bridges,
-            storageRoots: storageRoots, domainTypes: domainTypes, hypervisor: hypervisor, processor: processor,
-            repositories: repositories, failedChecks: failedChecks)
+        var facts = self
+        facts.repositories = repositories.sorted { $0.identity < $1.identity }
+        return facts
+    }
+
+    /// Returns the same facts with other bridges.
+    package func offering(_ bridges: [NetworkBridge], except faults: [NetworkFault]) -> ServerFacts {
+        var facts = self
+        facts.bridges = bridges.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+        facts.networkFaults = faults.sorted { $0.network < $1.network }
+        return facts
     }
 
     /// The memory that all virtual machines of the pool may use together.

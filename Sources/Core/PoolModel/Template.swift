@@ -76,7 +76,7 @@ package enum TemplateRequest: Hashable, Sendable {
     case delete
 }
 
-/// The settings for the first boot of a guest (cloud-init, NoCloud). They have no passwords, because they are stored in the log.
+/// The content of a seed image that was a volume, before data format 5. Only old entries of the log have it. `CloudInit` replaces it.
 package struct FirstBoot: Hashable, Sendable {
     /// 1 to 63 letters, digits and hyphens.
     package let hostName: String

@@ -17,6 +17,14 @@ package struct VirtualMachine: Hashable, Sendable {
     package var lastServer: ServerID?
     package var autostart: AutostartSettings
     package var protection: ProtectionWish
+    /// Nil if the guest gets no seed image.
+    package var cloudInit: CloudInit?
+    /// For all its interfaces, together with the rules of their networks.
+    package var firewall: [FirewallRule]
+    /// The last reports of its servers, in the order of the interfaces. See `port(_:)`.
+    package var ports: [PortObservation] = []
+    /// The index of the last such report. It does not count in `changedAt`.
+    package var portsChangedAt = LogIndex.zero
     /// Whether an operator has locked the machine. It can then be started and migrated, but not stopped, changed or deleted.
     package var isLocked = false
     /// The account that created the machine, or that it was given to. Nil if root created it, or if the account was revoked.
@@ -47,6 +55,7 @@ package struct VirtualMachine: Hashable, Sendable {
         requirements = definition.requirements
         autostart = definition.autostart
         protection = definition.protection
+        (cloudInit, firewall) = (definition.cloudInit, definition.firewall)
         self.preferredServers = preferredServers
     }
 

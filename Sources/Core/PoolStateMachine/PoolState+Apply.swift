@@ -126,6 +126,7 @@ extension PoolState {
         case .rotateAuthority: rotateAuthority()
         case .alerts(let command): try alerts.carryOut(command, pool: pool?.name ?? "", &context)
         case .backup(let command): try BackupCommands.carryOut(command, &self)
+        case .network(let command): try NetworkCommands.carryOut(command, &self)
         case .setCertificate(let certificate): try setCertificate(certificate)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
         }
@@ -202,6 +203,7 @@ extension PoolState {
         case .changeSettings: pool == nil ? nil : settings.changedAt
         case .backup(.backUp(let machine, _, _)): self.machine(machine)?.changedAt
         case .backup(.putPlan(let plan, false)): backups.plans[plan.name]?.changedAt
+        case .network(.change(let name, _)), .network(.delete(let name)): networks[name.text]?.changedAt
         case .cancelTask(let task): tasks[task]?.changedAt
         case .rule(.numbered(let rule), _): rules[rule]?.changedAt
         case .rule(.named(let name), _): rule(named: name)?.changedAt

@@ -61,6 +61,8 @@ extension PoolState {
         others?.repositories = facts.repositories
         // The status of the pool shows the failed checks. An event about CPUs and memory would not explain them.
         others?.failedChecks = facts.failedChecks
+        // Networks have their own events.
+        if formatVersion >= NetworkLimits.format { others = others?.offering(facts.bridges, except: facts.networkFaults) }
         if others != facts { noteFacts(of: server, facts, missing) }
         storage.assignWaitingJobs(surroundings, &context)
         return .none

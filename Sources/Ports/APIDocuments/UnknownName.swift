@@ -36,6 +36,7 @@ package struct ListHint: Hashable, Sendable {
     package static let servers = ListHint(path: "servers", command: ["server", "ls"])
     package static let tasks = ListHint(path: "tasks", command: ["task", "ls"])
     package static let rules = ListHint(path: "rules", command: ["rule", "ls"])
+    package static let networks = ListHint(path: "networks", command: ["network", "ls"])
     package static let accounts = ListHint(path: "accounts", command: ["account", "ls"])
     package static let groups = ListHint(path: "groups", command: ["group", "ls"])
     package static let repositories = ListHint(path: "repositories", command: ["storage", "ls"])

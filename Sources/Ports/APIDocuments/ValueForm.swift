@@ -20,9 +20,10 @@ package enum ValueForm: Hashable, Sendable {
     case virtualDevice, interfaceName, diskElement, interfaceElement, mediumPath, tagKey, tagPrefix, tagValue, ruleName, tagSelector, uuid
     case address, printable, localPath, selectingTag, eventObject, eventPrincipal, eventKinds, time, stateCursor, processorVendor
     case processorModel, processorFeatures, entityTags, reason, serverNames, configuration, usagePeriod, usageStep, bootOrder, description
-    case configurationVersion, repositoryName, volumeName, newVolumeName, templateName, folder, storedPath, thinPool, bridgeName, url
+    case configurationVersion, repositoryName, volumeName, newVolumeName, templateName, folder, storedPath, thinPool, url
     case backupName, backupIdentifier, timeOfDay
-    case hostName, publicKey, ipAddress, networkAddress
+    case hostName, publicKey, ipAddress, networkAddress, anyAddress, networkName, newNetworkName, addressRange, firewallRule, guestUser
+    case userData, networkKind
 
     // The words of enumerations.
     case serverStatus, role, domainType, repositoryKind, repositoryStatus, volumeKind, newVolumeKind, volumeStatus, adoptedKind

@@ -97,6 +97,9 @@ package actor AgentLoop {
         }
     }
 
+    /// Reads the facts of this server now, and not only in a few seconds.
+    package nonisolated func refreshFacts() { factsWanter.yield() }
+
     /// Stops the agent normally. `run()` returns when this is done.
     package nonisolated func stop() {
         ports.volumes?.keepUploads()

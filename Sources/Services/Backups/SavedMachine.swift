@@ -1,4 +1,4 @@
-import APIDocuments
+package import APIDocuments
 package import PoolModel
 package import PoolStateMachine
 import VMConfigFile
@@ -29,6 +29,7 @@ package struct SavedMachine: Codable, Hashable, Sendable {
     package var startDelaySeconds: Int64
     package var protection: String
     package var isLocked: Bool
+    package var guest: SavedGuest?
 
     package init(_ machine: VirtualMachine, _ state: PoolView) {
         tags = machine.tags.map { "\($0.key)=\($0.value)" }.sorted()
@@ -37,6 +38,7 @@ package struct SavedMachine: Codable, Hashable, Sendable {
         (startDelaySeconds, protection, isLocked) = (
             machine.autostart.delay.components.seconds, machine.protection.rawValue, machine.isLocked
         )
+        guest = SavedGuest(machine, withSecrets: true)
         let needs = machine.requirements
         var kept = KeptValues(
             uuid: machine.uuid.description, memoryMebibytes: needs.memory.count, maximumMemoryMebibytes: needs.maximumMemory.count,

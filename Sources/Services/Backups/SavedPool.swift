@@ -1,3 +1,4 @@
+package import APIDocuments
 package import PoolModel
 package import PoolStateMachine
 
@@ -37,6 +38,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var password: Password?
         package var issuer: String?
         package var subject: String?
+        package var keys: [String]?
     }
 
     /// An ISO file, or a disk of a template.
@@ -91,6 +93,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
     }
 
     package var groups: [Group]
+    /// As the requests that create them again.
+    package var networks: [CreateNetworkRequest]?
     package var accounts: [Account]
     package var isoFiles: [File]
     package var templates: [Template]
@@ -116,7 +120,22 @@ package struct SavedPool: Codable, Hashable, Sendable {
                 expiresAt: account.expiresAt?.milliseconds, groups: account.groups.compactMap(name),
                 password: account.password.map {
                     Password(salt: $0.salt, hash: $0.hash, costLog2: $0.costLog2, blockSize: $0.blockSize, parallelism: $0.parallelism)
-                }, issuer: account.externalIdentity?.issuer, subject: account.externalIdentity?.subject)
+                }, issuer: account.externalIdentity?.issuer, subject: account.externalIdentity?.subject, keys: account.keys)
+        }
+        networks = state.networks.map { network in
+            var (saved, settings) = (CreateNetworkRequest(name: network.name.text, kind: network.kind.word), NetworkSettingsRequest())
+            switch network.kind {
+            case .bridge(let device), .vlan(_, let device): saved.bridge = device.text
+            case .private: break
+            }
+            (settings.mtu, settings.everyone, settings.addGroups) = (network.mtu, network.isForEveryone, network.groups.compactMap(name))
+            (settings.ranges, settings.gateways) = (
+                network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description }
+            )
+            (settings.nameServers, settings.firewall) = (network.nameServers.map(\.description), ChangeFirewallRequest())
+            settings.firewall?.add = network.firewall.map(\.description)
+            (saved.vlan, saved.settings) = (network.vlan, settings)
+            return saved
         }
         isoFiles = Self.volumes(in: state).filter { $0.kind == .iso }.map(file)
         templates = state.templates.map { template in

@@ -1,10 +1,13 @@
 import AgentPorts
 import APIDocuments
 import DiskImages
+import Glibc
+import NetworkPorts
 import PoolModel
+import SeedImages
 import ServerEnvironment
 
-/// Imports a tiny image and makes a first-boot image, with the same code as a real import.
+/// Imports a tiny image and makes a seed image, with the same code as the agent.
 enum ImportCheck {
     /// One block of a raw image.
     private static let content = String(repeating: "ovm doctor test\n", count: 256)
@@ -15,7 +18,7 @@ enum ImportCheck {
         let tool = DiskImageTool(limits: limits)
         var fault = ServerFault.importFails
         do throws(VolumeError) {
-            let folder = try TemporaryFolder([("image", content)], later: ["disk", "first-boot"])
+            let folder = try TemporaryFolder([("image", content)], later: ["disk"])
             defer { withExtendedLifetime(folder) {} }
             let (image, disk) = ("\(folder.path)/image", "\(folder.path)/disk")
             for member in try await tool.inspect(image, name: "the test image").members {
@@ -25,14 +28,16 @@ enum ImportCheck {
                 throw VolumeError(.other, "The imported disk differs from the test image.")
             }
             fault = .firstBootFails
-            try await tool.writeFirstBoot(FirstBoot(hostName: "doctor"), to: "\(folder.path)/first-boot")
+            let seeds = SeedFolder(folder: folder.path)
+            let seed = Seed(machine: UniqueIdentifier(high: 0, low: 0), hostName: "doctor", user: "doctor")
+            do { unlink(try await seeds.write(seed)) } catch { throw VolumeError(.other, error.message) }
         } catch {
-            let packages = fault == .importFails ? "qemu-utils bubblewrap" : "xorriso bubblewrap"
+            let packages = fault == .importFails ? "qemu-utils bubblewrap" : "xorriso"
             return .failed(
                 fault, "\(fault.cause) \(error.message)",
                 fix: "Run `apt-get install \(packages)`. The sandbox also needs space in /tmp, and the right to make namespaces and mounts."
             )
         }
-        return .passed(.importSandbox, "A test image was imported, and a first-boot image was made.")
+        return .passed(.importSandbox, "A test image was imported, and a seed image for cloud-init was made.")
     }
 }

@@ -86,6 +86,7 @@ struct AgentInspector {
         if let sentence = pool.checks.restoreBroken(by: command.command) { pool.violated(sentence) }
         pool.snapshots.committed(command.command)
         if let sentence = pool.checks.volumeBroken(by: command.command, pool.storage) { pool.violated(sentence) }
+        if let sentence = RandomNetworks.addressGivenTwice(in: pool.checks.reference) { pool.violated(sentence) }
         pool.leases.committed(command.command)
     }
 

@@ -103,6 +103,8 @@ extension PoolSimulation {
         submitRandomRestore(to: server)
         backups.request(at: server)
         guard server.isRunning else { return }
+        if let command = networks.next(settings.workload.networkMillionths, in: checks.reference) { submit(command, to: server) }
+        guard server.isRunning else { return }
         if let export = exports.next(settings.workload.exportMillionths, in: checks.reference) { submit(export, to: server) }
         guard server.isRunning else { return }
         if random.happens(200_000) {

@@ -33,6 +33,7 @@ package final class PoolSimulation {
     var storage = SimulatedStorage()
     lazy var restores = RandomRestores(seed: settings.seed)
     private(set) lazy var backups = SimulatedBackups(self)
+    lazy var networks = RandomNetworks(seed: settings.seed)
     lazy var exports = RandomExports(seed: settings.seed)
     let coding = WireStateSnapshotCoding()
     let pool: PoolID

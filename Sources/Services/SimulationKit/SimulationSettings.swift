@@ -158,6 +158,8 @@ package struct SimulationWorkload: Hashable, Sendable {
     package var backupMillionths = 0
     /// The share of requests that come with a further one for an export, in millionths.
     package var exportMillionths = 0
+    /// The share of requests that come with a further one about a network or its machines, in millionths.
+    package var networkMillionths = 0
     /// Whether further clients move the disks of writing guests.
     package var movesDisks = false
 

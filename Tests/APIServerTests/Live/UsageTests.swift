@@ -13,6 +13,8 @@ import UsageRecords
 private struct FakeMembers: MemberReading {
     let isSilent: Bool
 
+    func post(_ body: [UInt8], to path: String, of server: MemberDocument) -> [UInt8]? { nil }
+
     func read(_ path: String, from server: MemberDocument) async -> [UInt8]? {
         guard !isSilent, server.name == "beta", path.hasPrefix("/v1/usage?server=beta&from=600s&step=300s") else { return nil }
         let start = FakeClock.start / 300_000 * 300

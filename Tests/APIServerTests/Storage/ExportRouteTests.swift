@@ -11,6 +11,8 @@ import Testing
 
 /// Server beta, which has a file of 9 MiB.
 private struct OtherServer: MemberReading {
+    func post(_ body: [UInt8], to path: String, of server: MemberDocument) -> [UInt8]? { nil }
+
     func read(_ path: String, from server: MemberDocument) async -> [UInt8]? {
         guard server.name == "beta", let found = path.firstMatch(of: #/content\?from=([0-9]+)&piece=true/#), let offset = Int(found.1)
         else {

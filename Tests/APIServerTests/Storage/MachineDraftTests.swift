@@ -92,13 +92,11 @@ struct MachineDraftTests {
     func fromTemplate() async throws {
         try await makeTemplate()
         let body = """
-            {"name": "web.02", "template": "base", "memoryMiB": 1024, "disks": [{"sizeMiB": 200}, {"sizeMiB": 50}], "firstBoot": {
-             "keys": ["ssh-ed25519 AAAA me"], "address": "10.0.0.7/24", "gateway": "10.0.0.1", "nameServers": ["10.0.0.1"]}}
+            {"name": "web.02", "template": "base", "memoryMiB": 1024, "disks": [{"sizeMiB": 200}, {"sizeMiB": 50}]}
             """
 
         let made = try await storage.createMachine(body, as: "ulla")
         let settings = try settings(of: made.machine)
-        let jobs = await storage.scene.gateway.state.storageJobs.values.flatMap { [$0.subject] + $0.nextSubjects }
 
         #expect(settings.domainType == .paravirtualized && settings.bootloader == "pygrub" && settings.memoryMebibytes == 1_024)
         #expect(
@@ -106,13 +104,10 @@ struct MachineDraftTests {
                 && settings.interfaces.first?.mac?.description.hasPrefix("02:") == true)
         #expect(
             settings.disks.map(\.target) == [
-                "/local/disks/web.02-disk1.img", "/local/disks/web.02-disk2.img", "/local/iso/web.02-first-boot1.iso",
+                "/local/disks/web.02-disk1.img", "/local/disks/web.02-disk2.img",
             ])
-        #expect(settings.disks.map(\.virtualDevice) == ["xvda", "xvdb", "xvdp"] && settings.disks.last?.access == .read)
+        #expect(settings.disks.map(\.virtualDevice) == ["xvda", "xvdb"])
         #expect(try await storage.show("web.02-disk1").sizeMiB == 200)
-        let boot = FirstBoot(
-            hostName: "web-02", keys: ["ssh-ed25519 AAAA me"], address: "10.0.0.7/24", gateway: "10.0.0.1", nameServers: ["10.0.0.1"])
-        #expect(jobs.contains { if case .make(_, .firstBoot(boot)) = $0 { true } else { false } })
     }
 
     @Test("a template from a package has a disk for each disk image, and boots as hvm or pvh")
@@ -136,11 +131,11 @@ struct MachineDraftTests {
     }
 
     @Test(
-        "a clone has copies of the disks and its own identifiers; a shared disk stays shared, and settings of the first boot are left out")
+        "a clone has copies of the disks and its own identifiers, and a shared disk stays shared")
     func clones() async throws {
         try await storage.make(#"{"name": "quorum", "sizeMiB": 10}"#)
         let first = try await storage.createMachine(
-            #"{"name": "a", "memoryMiB": 64, "disks": [{"sizeMiB": 50}], "firstBoot": {"keys": ["ssh-rsa A"]}}"#)
+            #"{"name": "a", "memoryMiB": 64, "disks": [{"sizeMiB": 50}]}"#)
         try await storage.end(first.task)
         _ = try await storage.scene.send("POST", "/v1/vms/a/disks", #"{"disk": "/OVS/disks/quorum.img,raw,xvdb,w!"}"#)
 
@@ -184,7 +179,8 @@ struct MachineDraftTests {
         arguments: [
             #"{"memoryMiB": 64}"#, #"{"name": "a"}"#, #"{"name": "a", "memoryMiB": 64, "disks": [{}]}"#,
             #"{"name": "a", "memoryMiB": 64, "disks": [{"sizeMiB": 1, "volume": "b"}]}"#,
-            #"{"name": "a", "memoryMiB": 64, "firstBoot": {"gateway": "10.0.0.1"}}"#, #"{"configuration": "name = 'a'", "memoryMiB": 64}"#,
+            #"{"name": "a", "memoryMiB": 64, "interfaces": [{"gateways": ["10.0.0.1"]}]}"#,
+            #"{"configuration": "name = 'a'", "memoryMiB": 64}"#,
         ])
     func incomplete(body: String) async throws {
         let answer = try await storage.scene.send("POST", "/v1/vms", body)

@@ -44,8 +44,9 @@ struct StorageScene {
         let id = TaskID(try #require(task))
         while let job = await scene.gateway.state.storageJobs[id] {
             let server = try #require(job.server)
+            let session = try #require(await scene.gateway.state.servers[server]).session
             let report = PoolCommand.storageReported(
-                id, server: server, session: SessionNumber(1), attempt: job.attempt, .done(findings))
+                id, server: server, session: session, attempt: job.attempt, .done(findings))
             guard case .done = await scene.gateway.apply(report, .server(server)) else { throw Scene.Unexpected.stream }
         }
     }

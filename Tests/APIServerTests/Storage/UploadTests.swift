@@ -193,7 +193,8 @@ struct UploadNetworkTests {
             #expect(stored > 1_048_576 && stored < file.count && state.contains("upload-offset: \(stored)\r\n"))
             #expect(answer.hasPrefix("HTTP/1.1 204") && answer.lowercased().contains("upload-offset: \(file.count)\r\n"))
             #expect(volumes.content(of: task) == file)
-            #expect(volumes.parts.allSatisfy { $0 <= APILimits.uploadPartBytes + 131_072 })
+            // One read of the socket can also complete the TLS record of the read before it.
+            #expect(volumes.parts.allSatisfy { $0 <= APILimits.uploadPartBytes + 131_072 + 16_384 })
         }
     }
 }

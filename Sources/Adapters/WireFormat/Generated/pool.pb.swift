@@ -176,6 +176,11 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._failedRepositories = newValue}
   }
 
+  var networkFaults: [WireNetworkFault] {
+    get {_storage._networkFaults}
+    set {_uniqueStorage()._networkFaults = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -258,11 +263,27 @@ nonisolated struct WireInterface: Sendable {
   /// Clears the value of `address`. Subsequent reads from it will return its default value.
   mutating func clearAddress() {self._address = nil}
 
+  var vlan: UInt32 {
+    get {_vlan ?? 0}
+    set {_vlan = newValue}
+  }
+  /// Returns true if `vlan` has been explicitly set.
+  var hasVlan: Bool {self._vlan != nil}
+  /// Clears the value of `vlan`. Subsequent reads from it will return its default value.
+  mutating func clearVlan() {self._vlan = nil}
+
+  var addresses: [WireStaticAddress] = []
+
+  var sharedAddresses: [String] = []
+
+  var isTrusted: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _address: UInt64? = nil
+  fileprivate var _vlan: UInt32? = nil
 }
 
 nonisolated struct WireRequirements: Sendable {
@@ -1358,6 +1379,20 @@ nonisolated struct WireCreateMachine: @unchecked Sendable {
   /// Clears the value of `protection`. Subsequent reads from it will return its default value.
   mutating func clearProtection() {_uniqueStorage()._protection = nil}
 
+  var cloudInit: WireCloudInit {
+    get {_storage._cloudInit ?? WireCloudInit()}
+    set {_uniqueStorage()._cloudInit = newValue}
+  }
+  /// Returns true if `cloudInit` has been explicitly set.
+  var hasCloudInit: Bool {_storage._cloudInit != nil}
+  /// Clears the value of `cloudInit`. Subsequent reads from it will return its default value.
+  mutating func clearCloudInit() {_uniqueStorage()._cloudInit = nil}
+
+  var firewall: [String] {
+    get {_storage._firewall}
+    set {_uniqueStorage()._firewall = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2325,6 +2360,14 @@ nonisolated struct WireMachineRequest: Sendable {
     set {request = .snapshot(newValue)}
   }
 
+  var guest: WireGuestRequest {
+    get {
+      if case .guest(let v)? = request {return v}
+      return WireGuestRequest()
+    }
+    set {request = .guest(newValue)}
+  }
+
   /// Deletes the machine with its disks.
   var deleteWithDisks: Bool {
     get {
@@ -2358,6 +2401,7 @@ nonisolated struct WireMachineRequest: Sendable {
     case lock(Bool)
     case assign(WireAssign)
     case snapshot(WireSnapshotRequest)
+    case guest(WireGuestRequest)
     /// Deletes the machine with its disks.
     case deleteWithDisks(Bool)
 
@@ -2586,6 +2630,14 @@ nonisolated struct WireAccountRequest: Sendable {
     set {request = .removeExternalIdentity(newValue)}
   }
 
+  var keys: WireListChange {
+    get {
+      if case .keys(let v)? = request {return v}
+      return WireListChange()
+    }
+    set {request = .keys(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -2604,6 +2656,7 @@ nonisolated struct WireAccountRequest: Sendable {
     case removeExpiry(Bool)
     case externalIdentity(WireExternalIdentity)
     case removeExternalIdentity(Bool)
+    case keys(WireListChange)
 
   }
 
@@ -4886,6 +4939,14 @@ nonisolated struct WireCommand: @unchecked Sendable {
     set {_uniqueStorage()._kind = .alerts(newValue)}
   }
 
+  var network: WireNetworkCommand {
+    get {
+      if case .network(let v)? = _storage._kind {return v}
+      return WireNetworkCommand()
+    }
+    set {_uniqueStorage()._kind = .network(newValue)}
+  }
+
   var addRepository: WireAddRepository {
     get {
       if case .addRepository(let v)? = _storage._kind {return v}
@@ -4995,6 +5056,7 @@ nonisolated struct WireCommand: @unchecked Sendable {
     case setCertificate(WireSetCertificate)
     case backup(WireBackupCommand)
     case alerts(WireAlertCommand)
+    case network(WireNetworkCommand)
     case addRepository(WireAddRepository)
     case repository(WireRepositoryRequest)
     case createVolume(WireCreateVolume)
@@ -8121,6 +8183,16 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   /// Clears the value of `group`. Subsequent reads from it will return its default value.
   mutating func clearGroup() {_uniqueStorage()._group = nil}
 
+  var ports: [WirePortObservation] {
+    get {_storage._ports}
+    set {_uniqueStorage()._ports = newValue}
+  }
+
+  var portsChangedAt: UInt64 {
+    get {_storage._portsChangedAt}
+    set {_uniqueStorage()._portsChangedAt = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -8316,6 +8388,11 @@ nonisolated struct WireAccountState: @unchecked Sendable {
   var changedAt: UInt64 {
     get {_storage._changedAt}
     set {_uniqueStorage()._changedAt = newValue}
+  }
+
+  var keys: [String] {
+    get {_storage._keys}
+    set {_uniqueStorage()._keys = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -10045,11 +10122,510 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   /// Clears the value of `webCertificate`. Subsequent reads from it will return its default value.
   mutating func clearWebCertificate() {_uniqueStorage()._webCertificate = nil}
 
+  var networks: WireNetworkState {
+    get {_storage._networks ?? WireNetworkState()}
+    set {_uniqueStorage()._networks = newValue}
+  }
+  /// Returns true if `networks` has been explicitly set.
+  var hasNetworks: Bool {_storage._networks != nil}
+  /// Clears the value of `networks`. Subsequent reads from it will return its default value.
+  mutating func clearNetworks() {_uniqueStorage()._networks = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireListChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var clears: Bool = false
+
+  var added: [String] = []
+
+  var removed: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireTextList: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var texts: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireStaticAddress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var address: String = String()
+
+  var gateway: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireNetworkFault: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var network: String = String()
+
+  var cause: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePortObservation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var address: UInt64 = 0
+
+  var isFiltered: Bool = false
+
+  var seen: [String] = []
+
+  var dropped: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// A private network has neither value, and a bridge has no VLAN.
+nonisolated struct WireNetworkKind: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var device: String = String()
+
+  var vlan: UInt32 {
+    get {_vlan ?? 0}
+    set {_vlan = newValue}
+  }
+  /// Returns true if `vlan` has been explicitly set.
+  var hasVlan: Bool {self._vlan != nil}
+  /// Clears the value of `vlan`. Subsequent reads from it will return its default value.
+  mutating func clearVlan() {self._vlan = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _vlan: UInt32? = nil
+}
+
+nonisolated struct WireNetworkChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var mtu: UInt32 {
+    get {_mtu ?? 0}
+    set {_mtu = newValue}
+  }
+  /// Returns true if `mtu` has been explicitly set.
+  var hasMtu: Bool {self._mtu != nil}
+  /// Clears the value of `mtu`. Subsequent reads from it will return its default value.
+  mutating func clearMtu() {self._mtu = nil}
+
+  var groups: WireListChange {
+    get {_groups ?? WireListChange()}
+    set {_groups = newValue}
+  }
+  /// Returns true if `groups` has been explicitly set.
+  var hasGroups: Bool {self._groups != nil}
+  /// Clears the value of `groups`. Subsequent reads from it will return its default value.
+  mutating func clearGroups() {self._groups = nil}
+
+  var isForEveryone: Bool {
+    get {_isForEveryone ?? false}
+    set {_isForEveryone = newValue}
+  }
+  /// Returns true if `isForEveryone` has been explicitly set.
+  var hasIsForEveryone: Bool {self._isForEveryone != nil}
+  /// Clears the value of `isForEveryone`. Subsequent reads from it will return its default value.
+  mutating func clearIsForEveryone() {self._isForEveryone = nil}
+
+  var ranges: WireTextList {
+    get {_ranges ?? WireTextList()}
+    set {_ranges = newValue}
+  }
+  /// Returns true if `ranges` has been explicitly set.
+  var hasRanges: Bool {self._ranges != nil}
+  /// Clears the value of `ranges`. Subsequent reads from it will return its default value.
+  mutating func clearRanges() {self._ranges = nil}
+
+  var gateways: WireTextList {
+    get {_gateways ?? WireTextList()}
+    set {_gateways = newValue}
+  }
+  /// Returns true if `gateways` has been explicitly set.
+  var hasGateways: Bool {self._gateways != nil}
+  /// Clears the value of `gateways`. Subsequent reads from it will return its default value.
+  mutating func clearGateways() {self._gateways = nil}
+
+  var nameServers: WireTextList {
+    get {_nameServers ?? WireTextList()}
+    set {_nameServers = newValue}
+  }
+  /// Returns true if `nameServers` has been explicitly set.
+  var hasNameServers: Bool {self._nameServers != nil}
+  /// Clears the value of `nameServers`. Subsequent reads from it will return its default value.
+  mutating func clearNameServers() {self._nameServers = nil}
+
+  var firewall: WireListChange {
+    get {_firewall ?? WireListChange()}
+    set {_firewall = newValue}
+  }
+  /// Returns true if `firewall` has been explicitly set.
+  var hasFirewall: Bool {self._firewall != nil}
+  /// Clears the value of `firewall`. Subsequent reads from it will return its default value.
+  mutating func clearFirewall() {self._firewall = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _mtu: UInt32? = nil
+  fileprivate var _groups: WireListChange? = nil
+  fileprivate var _isForEveryone: Bool? = nil
+  fileprivate var _ranges: WireTextList? = nil
+  fileprivate var _gateways: WireTextList? = nil
+  fileprivate var _nameServers: WireTextList? = nil
+  fileprivate var _firewall: WireListChange? = nil
+}
+
+nonisolated struct WireNetworkReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var ports: [WirePortObservation] = []
+
+  var restoredFilters: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireNetworkCommand: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var network: String = String()
+
+  var change: WireNetworkChange {
+    get {_change ?? WireNetworkChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  mutating func clearChange() {self._change = nil}
+
+  var kind: WireNetworkCommand.OneOf_Kind? = nil
+
+  var create: WireNetworkKind {
+    get {
+      if case .create(let v)? = kind {return v}
+      return WireNetworkKind()
+    }
+    set {kind = .create(newValue)}
+  }
+
+  var set: Bool {
+    get {
+      if case .set(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .set(newValue)}
+  }
+
+  var delete: Bool {
+    get {
+      if case .delete(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .delete(newValue)}
+  }
+
+  var report: WireNetworkReport {
+    get {
+      if case .report(let v)? = kind {return v}
+      return WireNetworkReport()
+    }
+    set {kind = .report(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case create(WireNetworkKind)
+    case set(Bool)
+    case delete(Bool)
+    case report(WireNetworkReport)
+
+  }
+
+  init() {}
+
+  fileprivate var _change: WireNetworkChange? = nil
+}
+
+/// Whole settings, or a change of them.
+nonisolated struct WireCloudInit: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var hostName: String {
+    get {_hostName ?? String()}
+    set {_hostName = newValue}
+  }
+  /// Returns true if `hostName` has been explicitly set.
+  var hasHostName: Bool {self._hostName != nil}
+  /// Clears the value of `hostName`. Subsequent reads from it will return its default value.
+  mutating func clearHostName() {self._hostName = nil}
+
+  var user: String {
+    get {_user ?? String()}
+    set {_user = newValue}
+  }
+  /// Returns true if `user` has been explicitly set.
+  var hasUser: Bool {self._user != nil}
+  /// Clears the value of `user`. Subsequent reads from it will return its default value.
+  mutating func clearUser() {self._user = nil}
+
+  var keys: WireTextList {
+    get {_keys ?? WireTextList()}
+    set {_keys = newValue}
+  }
+  /// Returns true if `keys` has been explicitly set.
+  var hasKeys: Bool {self._keys != nil}
+  /// Clears the value of `keys`. Subsequent reads from it will return its default value.
+  mutating func clearKeys() {self._keys = nil}
+
+  var nameServers: WireTextList {
+    get {_nameServers ?? WireTextList()}
+    set {_nameServers = newValue}
+  }
+  /// Returns true if `nameServers` has been explicitly set.
+  var hasNameServers: Bool {self._nameServers != nil}
+  /// Clears the value of `nameServers`. Subsequent reads from it will return its default value.
+  mutating func clearNameServers() {self._nameServers = nil}
+
+  var userData: Data {
+    get {_userData ?? Data()}
+    set {_userData = newValue}
+  }
+  /// Returns true if `userData` has been explicitly set.
+  var hasUserData: Bool {self._userData != nil}
+  /// Clears the value of `userData`. Subsequent reads from it will return its default value.
+  mutating func clearUserData() {self._userData = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _hostName: String? = nil
+  fileprivate var _user: String? = nil
+  fileprivate var _keys: WireTextList? = nil
+  fileprivate var _nameServers: WireTextList? = nil
+  fileprivate var _userData: Data? = nil
+}
+
+nonisolated struct WireInterfaceChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var address: UInt64 = 0
+
+  var setsAddresses: Bool = false
+
+  var addresses: [WireStaticAddress] = []
+
+  var sharedAddresses: WireListChange {
+    get {_sharedAddresses ?? WireListChange()}
+    set {_sharedAddresses = newValue}
+  }
+  /// Returns true if `sharedAddresses` has been explicitly set.
+  var hasSharedAddresses: Bool {self._sharedAddresses != nil}
+  /// Clears the value of `sharedAddresses`. Subsequent reads from it will return its default value.
+  mutating func clearSharedAddresses() {self._sharedAddresses = nil}
+
+  var isTrusted: Bool {
+    get {_isTrusted ?? false}
+    set {_isTrusted = newValue}
+  }
+  /// Returns true if `isTrusted` has been explicitly set.
+  var hasIsTrusted: Bool {self._isTrusted != nil}
+  /// Clears the value of `isTrusted`. Subsequent reads from it will return its default value.
+  mutating func clearIsTrusted() {self._isTrusted = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _sharedAddresses: WireListChange? = nil
+  fileprivate var _isTrusted: Bool? = nil
+}
+
+nonisolated struct WireGuestRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var request: WireGuestRequest.OneOf_Request? = nil
+
+  var interface: WireInterfaceChange {
+    get {
+      if case .interface(let v)? = request {return v}
+      return WireInterfaceChange()
+    }
+    set {request = .interface(newValue)}
+  }
+
+  var firewall: WireListChange {
+    get {
+      if case .firewall(let v)? = request {return v}
+      return WireListChange()
+    }
+    set {request = .firewall(newValue)}
+  }
+
+  var cloudInit: WireCloudInit {
+    get {
+      if case .cloudInit(let v)? = request {return v}
+      return WireCloudInit()
+    }
+    set {request = .cloudInit(newValue)}
+  }
+
+  var removeCloudInit: Bool {
+    get {
+      if case .removeCloudInit(let v)? = request {return v}
+      return false
+    }
+    set {request = .removeCloudInit(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Request: Equatable, Sendable {
+    case interface(WireInterfaceChange)
+    case firewall(WireListChange)
+    case cloudInit(WireCloudInit)
+    case removeCloudInit(Bool)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireNetwork: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: UInt64 = 0
+
+  var name: String = String()
+
+  var kind: WireNetworkKind {
+    get {_kind ?? WireNetworkKind()}
+    set {_kind = newValue}
+  }
+  /// Returns true if `kind` has been explicitly set.
+  var hasKind: Bool {self._kind != nil}
+  /// Clears the value of `kind`. Subsequent reads from it will return its default value.
+  mutating func clearKind() {self._kind = nil}
+
+  var mtu: UInt32 {
+    get {_mtu ?? 0}
+    set {_mtu = newValue}
+  }
+  /// Returns true if `mtu` has been explicitly set.
+  var hasMtu: Bool {self._mtu != nil}
+  /// Clears the value of `mtu`. Subsequent reads from it will return its default value.
+  mutating func clearMtu() {self._mtu = nil}
+
+  var groups: [UInt64] = []
+
+  var isForEveryone: Bool = false
+
+  var ranges: [String] = []
+
+  var gateways: [String] = []
+
+  var nameServers: [String] = []
+
+  var firewall: [String] = []
+
+  var changedAt: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _kind: WireNetworkKind? = nil
+  fileprivate var _mtu: UInt32? = nil
+}
+
+nonisolated struct WireHeldAddress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var network: String = String()
+
+  var address: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireNetworkState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var networks: [WireNetwork] = []
+
+  var nextNumber: UInt64 = 0
+
+  var released: [WireHeldAddress] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -10212,7 +10788,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{4}X\u{3}network_faults\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -10228,6 +10804,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _repositories: [WireRepositorySighting] = []
     var _failedChecks: [String] = []
     var _failedRepositories: [WireUuid] = []
+    var _networkFaults: [WireNetworkFault] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10251,6 +10828,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _repositories = source._repositories
       _failedChecks = source._failedChecks
       _failedRepositories = source._failedRepositories
+      _networkFaults = source._networkFaults
     }
   }
 
@@ -10282,6 +10860,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._repositories) }()
         case 63: try { try decoder.decodeRepeatedStringField(value: &_storage._failedChecks) }()
         case 64: try { try decoder.decodeRepeatedMessageField(value: &_storage._failedRepositories) }()
+        case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._networkFaults) }()
         default: break
         }
       }
@@ -10333,6 +10912,9 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._failedRepositories.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._failedRepositories, fieldNumber: 64)
       }
+      if !_storage._networkFaults.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._networkFaults, fieldNumber: 280)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10355,6 +10937,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._repositories != rhs_storage._repositories {return false}
         if _storage._failedChecks != rhs_storage._failedChecks {return false}
         if _storage._failedRepositories != rhs_storage._failedRepositories {return false}
+        if _storage._networkFaults != rhs_storage._networkFaults {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10485,7 +11068,7 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Interface"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10496,6 +11079,10 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 1: try { try decoder.decodeSingularStringField(value: &self.bridge) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.kilobitsPerSecond) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._address) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._vlan) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.addresses) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.sharedAddresses) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isTrusted) }()
       default: break
       }
     }
@@ -10515,6 +11102,18 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._address {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._vlan {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+    } }()
+    if !self.addresses.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.addresses, fieldNumber: 5)
+    }
+    if !self.sharedAddresses.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.sharedAddresses, fieldNumber: 6)
+    }
+    if self.isTrusted != false {
+      try visitor.visitSingularBoolField(value: self.isTrusted, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10522,6 +11121,10 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.bridge != rhs.bridge {return false}
     if lhs.kilobitsPerSecond != rhs.kilobitsPerSecond {return false}
     if lhs._address != rhs._address {return false}
+    if lhs._vlan != rhs._vlan {return false}
+    if lhs.addresses != rhs.addresses {return false}
+    if lhs.sharedAddresses != rhs.sharedAddresses {return false}
+    if lhs.isTrusted != rhs.isTrusted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12183,7 +12786,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0\u{2}\u{a}protection\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0\u{2}\u{a}protection\0\u{4}t\u{2}cloud_init\0\u{1}firewall\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -12198,6 +12801,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     var _volumes: [WireCreateVolume] = []
     var _startsWhenReady: Bool = false
     var _protection: String? = nil
+    var _cloudInit: WireCloudInit? = nil
+    var _firewall: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -12220,6 +12825,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       _volumes = source._volumes
       _startsWhenReady = source._startsWhenReady
       _protection = source._protection
+      _cloudInit = source._cloudInit
+      _firewall = source._firewall
     }
   }
 
@@ -12250,6 +12857,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         case 61: try { try decoder.decodeSingularBoolField(value: &_storage._startsWhenReady) }()
         case 90: try { try decoder.decodeSingularMessageField(value: &_storage._hostSettings) }()
         case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
+        case 280: try { try decoder.decodeSingularMessageField(value: &_storage._cloudInit) }()
+        case 281: try { try decoder.decodeRepeatedStringField(value: &_storage._firewall) }()
         default: break
         }
       }
@@ -12298,6 +12907,12 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._protection {
         try visitor.visitSingularStringField(value: v, fieldNumber: 100)
       } }()
+      try { if let v = _storage._cloudInit {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+      } }()
+      if !_storage._firewall.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._firewall, fieldNumber: 281)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12319,6 +12934,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._volumes != rhs_storage._volumes {return false}
         if _storage._startsWhenReady != rhs_storage._startsWhenReady {return false}
         if _storage._protection != rhs_storage._protection {return false}
+        if _storage._cloudInit != rhs_storage._cloudInit {return false}
+        if _storage._firewall != rhs_storage._firewall {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -13702,7 +14319,7 @@ nonisolated extension WireAssign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}resume\0\u{1}migrate\0\u{1}change\0\u{3}change_device\0\u{3}put_tag\0\u{3}delete_tag\0\u{3}open_console\0\u{3}reset_status\0\u{1}delete\0\u{1}assign\0\u{2}+lock\0\u{3}delete_with_disks\0\u{2}K\u{2}snapshot\0\u{2}<export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}resume\0\u{1}migrate\0\u{1}change\0\u{3}change_device\0\u{3}put_tag\0\u{3}delete_tag\0\u{3}open_console\0\u{3}reset_status\0\u{1}delete\0\u{1}assign\0\u{2}+lock\0\u{3}delete_with_disks\0\u{2}K\u{2}snapshot\0\u{2}<export\0\u{2}\u{14}guest\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13921,6 +14538,19 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
           self.request = .export(v)
         }
       }()
+      case 280: try {
+        var v: WireGuestRequest?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .guest(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .guest(v)
+        }
+      }()
       default: break
       }
     }
@@ -14014,6 +14644,10 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
     case .export?: try {
       guard case .export(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 260)
+    }()
+    case .guest?: try {
+      guard case .guest(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
     }()
     case nil: break
     }
@@ -14195,7 +14829,7 @@ nonisolated extension WireRuleRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AccountRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}account\0\u{1}revoke\0\u{1}secret\0\u{3}add_token\0\u{3}remove_token\0\u{1}password\0\u{3}remove_password\0\u{1}lock\0\u{1}role\0\u{1}groups\0\u{3}lifetime_milliseconds\0\u{3}remove_expiry\0\u{3}external_identity\0\u{3}remove_external_identity\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}account\0\u{1}revoke\0\u{1}secret\0\u{3}add_token\0\u{3}remove_token\0\u{1}password\0\u{3}remove_password\0\u{1}lock\0\u{1}role\0\u{1}groups\0\u{3}lifetime_milliseconds\0\u{3}remove_expiry\0\u{3}external_identity\0\u{3}remove_external_identity\0\u{1}keys\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -14333,6 +14967,19 @@ nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._
           self.request = .removeExternalIdentity(v)
         }
       }()
+      case 15: try {
+        var v: WireListChange?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .keys(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .keys(v)
+        }
+      }()
       default: break
       }
     }
@@ -14398,6 +15045,10 @@ nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._
     case .removeExternalIdentity?: try {
       guard case .removeExternalIdentity(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
+    }()
+    case .keys?: try {
+      guard case .keys(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
     case nil: break
     }
@@ -18102,7 +18753,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0\u{2}-network\0")
 
   fileprivate class _StorageClass {
     var _kind: WireCommand.OneOf_Kind?
@@ -18674,6 +19325,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
             _storage._kind = .restore(v)
           }
         }()
+        case 280: try {
+          var v: WireNetworkCommand?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .network(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .network(v)
+          }
+        }()
         default: break
         }
       }
@@ -18858,6 +19522,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
       case .restore?: try {
         guard case .restore(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 235)
+      }()
+      case .network?: try {
+        guard case .network(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
       }()
       case nil: break
       }
@@ -24260,7 +24928,7 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -24279,6 +24947,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _isLocked: Bool = false
     var _owner: UInt64? = nil
     var _group: UInt64? = nil
+    var _ports: [WirePortObservation] = []
+    var _portsChangedAt: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -24305,6 +24975,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _isLocked = source._isLocked
       _owner = source._owner
       _group = source._group
+      _ports = source._ports
+      _portsChangedAt = source._portsChangedAt
     }
   }
 
@@ -24339,6 +25011,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._group) }()
         case 60: try { try decoder.decodeSingularBoolField(value: &_storage._isLocked) }()
         case 135: try { try decoder.decodeSingularInt64Field(value: &_storage._migratedAtMilliseconds) }()
+        case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._ports) }()
+        case 281: try { try decoder.decodeSingularUInt64Field(value: &_storage._portsChangedAt) }()
         default: break
         }
       }
@@ -24399,6 +25073,12 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._migratedAtMilliseconds {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 135)
       } }()
+      if !_storage._ports.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ports, fieldNumber: 280)
+      }
+      if _storage._portsChangedAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._portsChangedAt, fieldNumber: 281)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -24424,6 +25104,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._isLocked != rhs_storage._isLocked {return false}
         if _storage._owner != rhs_storage._owner {return false}
         if _storage._group != rhs_storage._group {return false}
+        if _storage._ports != rhs_storage._ports {return false}
+        if _storage._portsChangedAt != rhs_storage._portsChangedAt {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -24637,7 +25319,7 @@ nonisolated extension WireAccountTokenState: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AccountState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}role\0\u{3}sees_only_groups\0\u{3}is_locked\0\u{1}expiry\0\u{1}password\0\u{3}certificate_key\0\u{1}tokens\0\u{1}groups\0\u{3}external_identity\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}role\0\u{3}sees_only_groups\0\u{3}is_locked\0\u{1}expiry\0\u{1}password\0\u{3}certificate_key\0\u{1}tokens\0\u{1}groups\0\u{3}external_identity\0\u{3}changed_at\0\u{2}L\u{4}keys\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -24652,6 +25334,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _groups: [UInt64] = []
     var _externalIdentity: WireExternalIdentity? = nil
     var _changedAt: UInt64 = 0
+    var _keys: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -24674,6 +25357,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _groups = source._groups
       _externalIdentity = source._externalIdentity
       _changedAt = source._changedAt
+      _keys = source._keys
     }
   }
 
@@ -24704,6 +25388,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._groups) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._externalIdentity) }()
         case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 280: try { try decoder.decodeRepeatedStringField(value: &_storage._keys) }()
         default: break
         }
       }
@@ -24752,6 +25437,9 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._changedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 12)
       }
+      if !_storage._keys.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._keys, fieldNumber: 280)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -24773,6 +25461,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._groups != rhs_storage._groups {return false}
         if _storage._externalIdentity != rhs_storage._externalIdentity {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._keys != rhs_storage._keys {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -27205,7 +27894,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -27251,6 +27940,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _backups: WireBackupState? = nil
     var _chosenVoters: [UInt64] = []
     var _webCertificate: WireWebCertificate? = nil
+    var _networks: WireNetworkState? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -27304,6 +27994,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _backups = source._backups
       _chosenVoters = source._chosenVoters
       _webCertificate = source._webCertificate
+      _networks = source._networks
     }
   }
 
@@ -27365,6 +28056,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 220: try { try decoder.decodeSingularMessageField(value: &_storage._backups) }()
         case 235: try { try decoder.decodeRepeatedMessageField(value: &_storage._restoreJobs) }()
         case 236: try { try decoder.decodeRepeatedMessageField(value: &_storage._restoreTests) }()
+        case 280: try { try decoder.decodeSingularMessageField(value: &_storage._networks) }()
         default: break
         }
       }
@@ -27506,6 +28198,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._restoreTests.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._restoreTests, fieldNumber: 236)
       }
+      try { if let v = _storage._networks {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -27558,10 +28253,803 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._chosenVoters != rhs_storage._chosenVoters {return false}
         if _storage._webCertificate != rhs_storage._webCertificate {return false}
+        if _storage._networks != rhs_storage._networks {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireListChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ListChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clears\0\u{1}added\0\u{1}removed\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.clears) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.added) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.removed) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.clears != false {
+      try visitor.visitSingularBoolField(value: self.clears, fieldNumber: 1)
+    }
+    if !self.added.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.added, fieldNumber: 2)
+    }
+    if !self.removed.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removed, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireListChange, rhs: WireListChange) -> Bool {
+    if lhs.clears != rhs.clears {return false}
+    if lhs.added != rhs.added {return false}
+    if lhs.removed != rhs.removed {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireTextList: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TextList"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}texts\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.texts) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.texts.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.texts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireTextList, rhs: WireTextList) -> Bool {
+    if lhs.texts != rhs.texts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireStaticAddress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StaticAddress"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}gateway\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.gateway) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 1)
+    }
+    if !self.gateway.isEmpty {
+      try visitor.visitSingularStringField(value: self.gateway, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireStaticAddress, rhs: WireStaticAddress) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.gateway != rhs.gateway {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkFault: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkFault"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}cause\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.network.isEmpty {
+      try visitor.visitSingularStringField(value: self.network, fieldNumber: 1)
+    }
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkFault, rhs: WireNetworkFault) -> Bool {
+    if lhs.network != rhs.network {return false}
+    if lhs.cause != rhs.cause {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePortObservation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PortObservation"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}is_filtered\0\u{1}seen\0\u{1}dropped\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isFiltered) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.seen) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.dropped) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.address != 0 {
+      try visitor.visitSingularUInt64Field(value: self.address, fieldNumber: 1)
+    }
+    if self.isFiltered != false {
+      try visitor.visitSingularBoolField(value: self.isFiltered, fieldNumber: 2)
+    }
+    if !self.seen.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.seen, fieldNumber: 3)
+    }
+    if !self.dropped.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.dropped, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePortObservation, rhs: WirePortObservation) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.isFiltered != rhs.isFiltered {return false}
+    if lhs.seen != rhs.seen {return false}
+    if lhs.dropped != rhs.dropped {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkKind: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkKind"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}device\0\u{1}vlan\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.device) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self._vlan) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.device.isEmpty {
+      try visitor.visitSingularStringField(value: self.device, fieldNumber: 1)
+    }
+    try { if let v = self._vlan {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkKind, rhs: WireNetworkKind) -> Bool {
+    if lhs.device != rhs.device {return false}
+    if lhs._vlan != rhs._vlan {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self._mtu) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._groups) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self._isForEveryone) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._ranges) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._gateways) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._nameServers) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._firewall) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._mtu {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._groups {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._isForEveryone {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._ranges {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._gateways {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._nameServers {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._firewall {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkChange, rhs: WireNetworkChange) -> Bool {
+    if lhs._mtu != rhs._mtu {return false}
+    if lhs._groups != rhs._groups {return false}
+    if lhs._isForEveryone != rhs._isForEveryone {return false}
+    if lhs._ranges != rhs._ranges {return false}
+    if lhs._gateways != rhs._gateways {return false}
+    if lhs._nameServers != rhs._nameServers {return false}
+    if lhs._firewall != rhs._firewall {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}ports\0\u{3}restored_filters\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.ports) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.restoredFilters) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if !self.ports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.ports, fieldNumber: 2)
+    }
+    if self.restoredFilters != 0 {
+      try visitor.visitSingularUInt32Field(value: self.restoredFilters, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkReport, rhs: WireNetworkReport) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.ports != rhs.ports {return false}
+    if lhs.restoredFilters != rhs.restoredFilters {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkCommand"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}change\0\u{1}create\0\u{1}set\0\u{1}delete\0\u{1}report\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      case 3: try {
+        var v: WireNetworkKind?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .create(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .create(v)
+        }
+      }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .set(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .delete(v)
+        }
+      }()
+      case 6: try {
+        var v: WireNetworkReport?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .report(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .report(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.network.isEmpty {
+      try visitor.visitSingularStringField(value: self.network, fieldNumber: 1)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    switch self.kind {
+    case .create?: try {
+      guard case .create(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .set?: try {
+      guard case .set(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    }()
+    case .delete?: try {
+      guard case .delete(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .report?: try {
+      guard case .report(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkCommand, rhs: WireNetworkCommand) -> Bool {
+    if lhs.network != rhs.network {return false}
+    if lhs._change != rhs._change {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".CloudInit"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_name\0\u{1}user\0\u{1}keys\0\u{3}name_servers\0\u{3}user_data\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._hostName) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._user) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._keys) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._nameServers) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self._userData) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._hostName {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._user {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._keys {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._nameServers {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._userData {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireCloudInit, rhs: WireCloudInit) -> Bool {
+    if lhs._hostName != rhs._hostName {return false}
+    if lhs._user != rhs._user {return false}
+    if lhs._keys != rhs._keys {return false}
+    if lhs._nameServers != rhs._nameServers {return false}
+    if lhs._userData != rhs._userData {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".InterfaceChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}sets_addresses\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.setsAddresses) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.addresses) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._sharedAddresses) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._isTrusted) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.address != 0 {
+      try visitor.visitSingularUInt64Field(value: self.address, fieldNumber: 1)
+    }
+    if self.setsAddresses != false {
+      try visitor.visitSingularBoolField(value: self.setsAddresses, fieldNumber: 2)
+    }
+    if !self.addresses.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.addresses, fieldNumber: 3)
+    }
+    try { if let v = self._sharedAddresses {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._isTrusted {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireInterfaceChange, rhs: WireInterfaceChange) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.setsAddresses != rhs.setsAddresses {return false}
+    if lhs.addresses != rhs.addresses {return false}
+    if lhs._sharedAddresses != rhs._sharedAddresses {return false}
+    if lhs._isTrusted != rhs._isTrusted {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGuestRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".GuestRequest"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}interface\0\u{1}firewall\0\u{3}cloud_init\0\u{3}remove_cloud_init\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: WireInterfaceChange?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .interface(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .interface(v)
+        }
+      }()
+      case 2: try {
+        var v: WireListChange?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .firewall(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .firewall(v)
+        }
+      }()
+      case 3: try {
+        var v: WireCloudInit?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .cloudInit(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .cloudInit(v)
+        }
+      }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .removeCloudInit(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.request {
+    case .interface?: try {
+      guard case .interface(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .firewall?: try {
+      guard case .firewall(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .cloudInit?: try {
+      guard case .cloudInit(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .removeCloudInit?: try {
+      guard case .removeCloudInit(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGuestRequest, rhs: WireGuestRequest) -> Bool {
+    if lhs.request != rhs.request {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetwork: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Network"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0\u{3}changed_at\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._kind) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._mtu) }()
+      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.groups) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isForEveryone) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.ranges) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.gateways) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.nameServers) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.firewall) }()
+      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.id != 0 {
+      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try { if let v = self._kind {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._mtu {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+    } }()
+    if !self.groups.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.groups, fieldNumber: 5)
+    }
+    if self.isForEveryone != false {
+      try visitor.visitSingularBoolField(value: self.isForEveryone, fieldNumber: 6)
+    }
+    if !self.ranges.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.ranges, fieldNumber: 7)
+    }
+    if !self.gateways.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.gateways, fieldNumber: 8)
+    }
+    if !self.nameServers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nameServers, fieldNumber: 9)
+    }
+    if !self.firewall.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.firewall, fieldNumber: 10)
+    }
+    if self.changedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 11)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetwork, rhs: WireNetwork) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs._kind != rhs._kind {return false}
+    if lhs._mtu != rhs._mtu {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs.isForEveryone != rhs.isForEveryone {return false}
+    if lhs.ranges != rhs.ranges {return false}
+    if lhs.gateways != rhs.gateways {return false}
+    if lhs.nameServers != rhs.nameServers {return false}
+    if lhs.firewall != rhs.firewall {return false}
+    if lhs.changedAt != rhs.changedAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireHeldAddress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".HeldAddress"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}address\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.network.isEmpty {
+      try visitor.visitSingularStringField(value: self.network, fieldNumber: 1)
+    }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireHeldAddress, rhs: WireHeldAddress) -> Bool {
+    if lhs.network != rhs.network {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNetworkState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NetworkState"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}networks\0\u{3}next_number\0\u{1}released\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.nextNumber) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.released) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 1)
+    }
+    if self.nextNumber != 0 {
+      try visitor.visitSingularUInt64Field(value: self.nextNumber, fieldNumber: 2)
+    }
+    if !self.released.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.released, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNetworkState, rhs: WireNetworkState) -> Bool {
+    if lhs.networks != rhs.networks {return false}
+    if lhs.nextNumber != rhs.nextNumber {return false}
+    if lhs.released != rhs.released {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

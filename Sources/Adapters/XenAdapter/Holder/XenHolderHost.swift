@@ -87,7 +87,8 @@ package final class XenHolderHost: HolderHost {
             let isOfGuest =
                 StorageBar.isGuestDevice($0) || SystemFile.exists("\(folder)/\($0)/tun_flags")
                 || SystemFile.text("\(folder)/\($0)/device/nodename")?.hasPrefix("backend/") == true
-            return !isOfGuest && SystemFile.exists("\(folder)/\($0)/brport")
+            // The tunnel of a private network has a carrier without any cable.
+            return !isOfGuest && !$0.hasPrefix("\(NetworkLimits.devicePrefix)vx") && SystemFile.exists("\(folder)/\($0)/brport")
         }
         return uplinks.isEmpty || uplinks.contains { SystemFile.text("\(folder)/\($0)/carrier") == "1\n" }
     }

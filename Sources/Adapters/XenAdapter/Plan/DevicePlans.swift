@@ -108,22 +108,11 @@ package struct InterfacePlan: Hashable, Sendable {
             bytesPerInterval = UInt64(max(1, 1_000_000.dividingFullWidth(product).quotient))
             intervalMicroseconds = UInt32(clamping: rate.intervalMicroseconds)
         }
-        if let vlan = interface.vlan { useVLAN(vlan, index, &keys) }
+        // Open vSwitch expects the VLAN in the name of the bridge. Any other `vlan` has selected a network of the pool.
+        if let vlan = interface.vlan, interface.isOnOpenVSwitch { bridge = "\(bridge ?? "xenbr0").\(vlan)" }
         for other in interface.others {
             let shown = ForeignText.shown(other.key, longest: 40)
             keys.warn("vif", element: index, "The parameter `\(shown)` of interface \(index) is ignored.")
         }
-    }
-
-    /// Adds the VLAN to the bridge name for Open vSwitch, whose script expects it there. No script of Xen reads a VLAN from libxl.
-    private mutating func useVLAN(_ vlan: String, _ index: Int, _ keys: inout ConfigurationKeys) {
-        guard let script, script.split(separator: "/").last == "vif-openvswitch", let bridge else {
-            keys.warn(
-                "vif", element: index,
-                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored, because Xen supports VLANs "
-                    + "only with `script=vif-openvswitch`. Connect the interface to a bridge that is already on this VLAN.")
-            return
-        }
-        self.bridge = "\(bridge).\(vlan)"
     }
 }

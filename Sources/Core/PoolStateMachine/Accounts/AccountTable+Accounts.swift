@@ -58,6 +58,11 @@ extension AccountTable {
         case .setGroups(let added, let removed): try setGroups(adding: added, removing: removed, of: account, &context)
         case .setExpiry(let lifetime): try setExpiry(lifetime, of: account, &context)
         case .setExternalIdentity(let identity): try setExternalIdentity(identity, of: account, &context)
+        case .changeKeys(let keys):
+            var changed = account
+            changed.keys = keys.applied(to: account.keys)
+            if let fault = CloudInit.fault(ofKeys: changed.keys) { throw Refused(.invalidValue, fault) }
+            try change(changed, .accountChanged, .accountKeysChanged(account: account.name, count: changed.keys.count), &context)
         }
     }
 

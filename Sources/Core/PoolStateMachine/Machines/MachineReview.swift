@@ -10,8 +10,8 @@ import PoolModel
 struct MachineReview {
     /// The result of a review.
     struct Approval {
-        /// The requirements, with an address for each interface.
-        let requirements: MachineRequirements
+        /// The requirements, with the addresses of each interface.
+        var requirements: MachineRequirements
         /// The new value of `MachineTable.lastAddress`.
         let lastAddress: UInt64
     }
@@ -28,7 +28,8 @@ struct MachineReview {
     func approve(
         _ machine: VirtualMachine, replacing former: VirtualMachine?, hostSettings: [HostSetting]?, creating plan: [PlannedVolume] = []
     ) throws(Refused) -> Approval {
-        try checkText(of: machine, insteadOf: former?.configuration ?? "")
+        try checkText(of: machine, replacing: former)
+        _ = try ListChange().applied(toRules: machine.firewall)
         try Self.check(machine.requirements)
         try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
         let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
@@ -37,14 +38,25 @@ struct MachineReview {
         try checkAddresses(of: machine, besides: known)
         // The pool starts such a machine by itself, and then asks for no quota.
         if machine.waitsForStart { try state.checkQuota(of: machine, needing: machine.requirements, insteadOf: former?.requirements) }
-        return addingAddresses(to: machine.requirements, keeping: known)
+        var approval = addingAddresses(to: machine.requirements, keeping: known)
+        guard state.formatVersion >= NetworkLimits.format else { return approval }
+        approval.requirements.interfaces = try InterfaceReview(of: machine, state).complete(approval.requirements.interfaces)
+        return approval
     }
 
-    private func checkText(of machine: VirtualMachine, insteadOf former: String) throws(Refused) {
+    /// Checks the vm.cfg and the cloud-init settings.
+    func checkText(of machine: VirtualMachine, replacing former: VirtualMachine?) throws(Refused) {
+        if let settings = machine.cloudInit {
+            if settings != former?.cloudInit, let fault = settings.fault { throw Refused(.invalidValue, fault) }
+            // The guest would find two seed images, and take either one.
+            if let old = machine.requirements.diskPaths.compactMap(state.volumes.at).first(where: \.isFirstBoot) {
+                throw Refused(.invalidValue, .machineHasOldSeed(vm: machine.name, volume: old.name))
+            }
+        }
         guard machine.configuration.utf8.count <= PoolLimits.configurationBytes else {
             throw Refused(.invalidValue, .configurationTooLong(limit: PoolLimits.configurationBytes))
         }
-        let added = machine.configuration.utf8.count - former.utf8.count
+        let added = machine.textBytes - (former?.textBytes ?? 0)
         guard added > 0 else { return }
         // All texts together must fit into a snapshot.
         guard state.machines.configurationBytes + added <= PoolLimits.allConfigurationBytes else {
@@ -149,8 +161,7 @@ struct MachineReview {
         var complete = requirements
         for (position, interface) in requirements.interfaces.enumerated() where interface.address == nil {
             let kept = known.dropFirst(position).first?.flatMap { given.contains($0) ? nil : $0 }
-            let address = kept ?? counter.next { given.contains($0) || !state.machines.withAddress($0).isEmpty }
-            complete.interfaces[position] = InterfaceRequirement(bridge: interface.bridge, rate: interface.rate, address: address)
+            complete.interfaces[position].address = kept ?? counter.next { given.contains($0) || !state.machines.withAddress($0).isEmpty }
         }
         return Approval(requirements: complete, lastAddress: counter.last)
     }

@@ -171,7 +171,7 @@ extension MachineRequest {
         case .reboot: .reboot
         case .pause: .pause
         case .suspend: .suspend
-        case .change, .changeDevice, .resetStatus: .change
+        case .change, .changeDevice, .resetStatus, .guest: .change
         case .export: nil
         case .delete: .delete
         case .snapshot(.create(let definition)): definition.hasMemory ? .suspend : nil

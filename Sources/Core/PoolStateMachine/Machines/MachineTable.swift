@@ -30,7 +30,8 @@ package struct MachineTable: Sendable {
     /// The size of all tags, in bytes of keys and values.
     var tagBytes = 0
     private(set) var tagCount = 0
-    /// The size of all vm.cfg texts, in bytes.
+    private(set) var addresses = AddressIndex()
+    /// The size of all vm.cfg texts and cloud-init settings, in bytes.
     private(set) var configurationBytes = 0
     var ruleIndex = RuleIndex()
     private var byTenant: [Tenant: Usage] = [:]
@@ -50,6 +51,7 @@ package struct MachineTable: Sendable {
 
     init(restoring parts: PoolStateParts, _ servers: ServerTable) throws(PoolStateRestoringError) {
         (nextNumber, lastAddress) = (parts.nextMachine, parts.lastAddress)
+        addresses = AddressIndex(released: parts.releasedAddresses)
         // The rules come first, because each placed machine is added to the members of its rules.
         for rule in parts.rules { ruleIndex.add(rule, placed: []) }
         for var machine in parts.machines {
@@ -60,6 +62,7 @@ package struct MachineTable: Sendable {
             machine.tagDigest = machine.tags.reduce(0) { $0 &+ Self.digest(of: $1.key, $1.value) }
             try checkServers(of: machine, servers)
             insert(machine)
+            addresses.replace([], by: machine.reserved.heldAddresses, of: machine.id)
         }
         for (machine, known) in parts.storage.claims { claims.set(known, of: machine) }
     }
@@ -104,12 +107,12 @@ package struct MachineTable: Sendable {
         guard let former = machines.updateValue(StoredMachine(machine), forKey: machine.id)?.machine else {
             preconditionFailure("virtual machine \(machine.id) does not exist")
         }
-        configurationBytes += machine.configuration.utf8.count - former.configuration.utf8.count
+        configurationBytes += machine.textBytes - former.textBytes
         if former.owner != machine.owner || former.group != machine.group {
             account(for: former, -1)
             account(for: machine, 1)
         } else if let tenant = Tenant(owner: machine.owner, group: machine.group) {
-            byTenant[tenant]?.configurationBytes += machine.configuration.utf8.count - former.configuration.utf8.count
+            byTenant[tenant]?.configurationBytes += machine.textBytes - former.textBytes
         }
         follow(machine, from: IndexedFields(former))
     }
@@ -127,9 +130,11 @@ package struct MachineTable: Sendable {
     mutating func create(_ machine: VirtualMachine) {
         nextNumber += 1
         insert(machine)
+        addresses.replace([], by: machine.reserved.heldAddresses, of: machine.id)
     }
 
     mutating func delete(_ id: VirtualMachineID) {
+        addresses.replace(self[id]?.reserved.heldAddresses ?? [], by: [], of: id)
         remove(id)
         claims.set([], of: id)
     }
@@ -147,7 +152,7 @@ package struct MachineTable: Sendable {
         if let name = machine.configuredName { byConfiguredName[name, default: []].insert(machine.id) }
         tagCount += machine.tags.count
         tagBytes += Self.bytes(of: machine.tags)
-        configurationBytes += machine.configuration.utf8.count
+        configurationBytes += machine.textBytes
         machines[machine.id] = StoredMachine(machine)
         account(for: machine, 1)
         follow(machine, from: nil)
@@ -163,7 +168,7 @@ package struct MachineTable: Sendable {
         if let name = machine.configuredName { byConfiguredName.remove(id, at: name) }
         tagCount -= machine.tags.count
         tagBytes -= Self.bytes(of: machine.tags)
-        configurationBytes -= machine.configuration.utf8.count
+        configurationBytes -= machine.textBytes
     }
 
     /// - Precondition: no machine has the new name.
@@ -211,7 +216,7 @@ package struct MachineTable: Sendable {
         guard let tenant = Tenant(owner: machine.owner, group: machine.group) else { return }
         var usage = usage(of: tenant)
         usage.machines += sign
-        usage.configurationBytes += sign * machine.configuration.utf8.count
+        usage.configurationBytes += sign * machine.textBytes
         usage.tagBytes += sign * Self.bytes(of: machine.tags)
         byTenant[tenant] = usage.machines > 0 ? usage : nil
     }
@@ -250,7 +255,10 @@ package struct MachineTable: Sendable {
     private mutating func follow(_ machine: VirtualMachine, from former: IndexedFields?) {
         let present = IndexedFields(machine)
         guard former != present else { return }
-        if let former { release(former, machine) }
+        if let former {
+            release(former, machine)
+            addresses.replace(former.reserved.heldAddresses, by: present.reserved.heldAddresses, of: machine.id)
+        }
         reserve(present, machine)
     }
 
@@ -320,6 +328,7 @@ package struct MachineTable: Sendable {
         if starting != other.starting { return mismatch("starting") }
         if disks != other.disks { return mismatch("disks") }
         if byAddress != other.byAddress { return mismatch("byAddress") }
+        if addresses != other.addresses { return mismatch("addresses") }
         if ruleIndex != other.ruleIndex { return mismatch("ruleIndex") }
         if tagBytes != other.tagBytes { return "The recorded total size of the tags is wrong." }
         if configurationBytes != other.configurationBytes {

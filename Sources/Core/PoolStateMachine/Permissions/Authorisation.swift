@@ -92,13 +92,15 @@ enum Authorisation {
     private static func right(for command: PoolCommand, by account: Account?) -> Right? {
         switch command {
         case .account(let reference, .replaceToken), .account(let reference, .addToken), .account(let reference, .removeToken),
-            .account(let reference, .setPassword):
+            .account(let reference, .setPassword), .account(let reference, .changeKeys):
             account.map { reference == .numbered($0.id) || reference == .named($0.name) } ?? false ? .itself : .administer
         case .machine(_, .snapshot(.advance)): nil
         case .volume(_, .adoptFile): .administer
         case .backup(.backUp(_, nil, _)), .backup(.forget(_, _, .some)): .own
         case .backup(.begin(let work, _)): if case .check = work { .administer } else { nil }
         case .backup: .administer
+        case .network(.report): nil
+        case .network: .administer
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
         case .alerts(.configure): .administer
@@ -126,7 +128,7 @@ enum Authorisation {
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
         case .restore(.reportTest(_, let named, _)): return named == server
-        case .maintain(.report(let named, _, _)): return named == server
+        case .maintain(.report(let named, _, _)), .network(.report(let named, _, _)): return named == server
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),
             .observed(_, let named, _, _, _),
             .savedStateRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),

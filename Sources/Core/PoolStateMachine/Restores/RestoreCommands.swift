@@ -49,7 +49,7 @@ enum RestoreCommands {
         let isValid: Bool =
             switch creation {
             case .createMachine(let machine): details.allSatisfy { $0.isDetail(ofMachine: machine.name) }
-            case .createAccount(let account): details.allSatisfy { $0 == .account(.named(account.name), .setLocked(true)) }
+            case .createAccount(let account): details.count <= 2 && details.allSatisfy { $0.isDetail(ofAccount: account.name) }
             default: false
             }
         guard isValid, details.count <= RestoreCommand.mostTags + 2 else { throw Refused(.invalidValue, .restoreRequestInvalid) }
@@ -200,6 +200,15 @@ extension RestoreCommand {
 }
 
 extension PoolCommand {
+    /// A new account refuses none of these.
+    fileprivate func isDetail(ofAccount name: String) -> Bool {
+        switch self {
+        case .account(.named(name), .setLocked(true)): true
+        case .account(.named(name), .changeKeys(let keys)): keys.clears && CloudInit.fault(ofKeys: keys.added) == nil
+        default: false
+        }
+    }
+
     fileprivate func isDetail(ofMachine name: VirtualMachineName) -> Bool {
         switch self {
         case .machine(.named(name), .putTag), .machine(.named(name), .assign), .machine(.named(name), .lock): true

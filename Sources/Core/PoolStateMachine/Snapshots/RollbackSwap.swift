@@ -29,7 +29,8 @@ struct RollbackSwap {
             return .disksChangedMeanwhile(vm: machine.name)
         }
         let users = rollback.requirements.interfaces.compactMap(\.address).flatMap(state.machines.withAddress)
-        return users.allSatisfy { $0 == machine.id } ? nil : .configurationChangedMeanwhile(vm: machine.name)
+        let isFree = users.allSatisfy { $0 == machine.id } && !GuestCommands.areTaken(rollback.requirements.interfaces, of: machine, state)
+        return isFree ? nil : .configurationChangedMeanwhile(vm: machine.name)
     }
 
     /// - Returns: the snapshot of the present state with all its disks.

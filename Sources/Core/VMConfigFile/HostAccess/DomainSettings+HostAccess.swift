@@ -90,7 +90,7 @@ extension InterfaceConfiguration {
         // A Linux bridge takes over the smallest MTU of its ports, also for the server's own traffic.
         for (parameter, isGiven) in [
             ("script", script != nil), ("backend", backendDomain != nil), ("gatewaydev", gatewayDevice != nil),
-            ("vifname", interfaceName != nil), ("ip", ip != nil), ("mtu", mtu != nil), ("vlan", vlan != nil),
+            ("vifname", interfaceName != nil), ("ip", ip != nil), ("mtu", mtu != nil),
         ] where isGiven { parameters.append(parameter) }
         parameters += others.prefix(4).map { DisplayText.shortened($0.key) }
         return parameters.isEmpty ? nil : .interface(name, parameters: parameters)

@@ -40,4 +40,13 @@ package struct InterfaceConfiguration: Hashable, Sendable {
 
     /// Creates an interface with xl's defaults.
     package init() {}
+
+    /// Whether an administrator connects the interface in another way than to a bridge of Domain-0. The pool cannot filter it then.
+    package var isCustom: Bool {
+        script.map { $0.split(separator: "/").last != "vif-bridge" } == true || interfaceName != nil
+            || backendDomain.map { $0 != "0" && $0 != "Domain-0" } == true
+    }
+
+    /// Whether the script of Open vSwitch carries out `vlan`. Otherwise `vlan` selects a network of the pool.
+    package var isOnOpenVSwitch: Bool { script?.split(separator: "/").last == "vif-openvswitch" }
 }

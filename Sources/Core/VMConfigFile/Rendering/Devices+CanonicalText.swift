@@ -21,7 +21,7 @@ extension DiskConfiguration {
 
 extension InterfaceConfiguration {
     /// The interface string. Empty if no parameter is given. Trust is a flag in it, as in xl.
-    var canonicalText: String {
+    package var canonicalText: String {
         var parts = namedValues.filter { $0.key != "trusted" }.map { "\($0.key)=\($0.value.flatText)" }
         if let isTrusted { parts.append(isTrusted ? "trusted" : "untrusted") }
         return (parts + others.map(\.text)).joined(separator: ",")

@@ -9,6 +9,7 @@ import Backups
 import BackupStore
 import DiskImages
 import Logging
+import Networks
 import NIOCore
 import NIOPosix
 import OpenIDConnect
@@ -118,7 +119,8 @@ struct AgentProcess {
         // This comes before the ports open. If the certificate expired while the agent was down, clients see the new one from the start.
         let renewalPause = await renewal.check()
         let machines = try await startHypervisor(configuration, loops)
-        let hypervisor = MeasuredHypervisor(machines, factory: store)
+        let networks = AgentNetworks(configuration, stored, around: machines)
+        let hypervisor = MeasuredHypervisor(networks?.hypervisor ?? (machines as any HypervisorPort), factory: store)
         let network = try makeNetwork(configuration, certificates, loops.next())
         var storageSettings = VolumeStorageSettings()
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
@@ -142,6 +144,7 @@ struct AgentProcess {
         let loop = try await makeLoop(
             configuration, storage, stored, hypervisor, network, renewal, volumes, backups, checks, power, loops.next())
         await backups.connect(to: loop)
+        networks?.hypervisor.connect(to: loop)
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server), hypervisor: hypervisor,
@@ -168,7 +171,7 @@ struct AgentProcess {
             monitoring: APIMonitoring(
                 factory: store, sources: [ProcessFigures(), loop, storage, network, renewal, store],
                 usage: { () async throws(HypervisorError) in try await hypervisor.usage() }, history: history,
-                members: MemberQueries(pool: configuration.pool, directory: directory)),
+                members: MemberQueries(pool: configuration.pool, directory: directory), networks: networks?.host),
             review: .ofAllHypervisors, consoles: consoles, volumes: volumes,
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
@@ -188,7 +191,7 @@ struct AgentProcess {
                 beside: [
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
-                    { await backups.run() }, { await restoreTests.run() },
+                    { await backups.run() }, { await restoreTests.run() }, { await networks?.run(beside: loop) },
                     { await leases.keepNote(boot: boot, loop) },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },

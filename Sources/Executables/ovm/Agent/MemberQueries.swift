@@ -1,6 +1,7 @@
 import APIClient
 import APIDocuments
 import APIServer
+import FoundationEssentials
 import NIOHTTP1
 import NIOPosix
 import ServerEnvironment
@@ -17,14 +18,20 @@ struct MemberQueries: MemberReading {
         return limits
     }()
 
-    func read(_ path: String, from server: MemberDocument) async -> [UInt8]? {
+    func read(_ path: String, from server: MemberDocument) async -> [UInt8]? { await send(ClientRequest(.GET, path), to: server) }
+
+    func post(_ body: [UInt8], to path: String, of server: MemberDocument) async -> [UInt8]? {
+        await send(ClientRequest(.POST, path, body: Data(body)), to: server)
+    }
+
+    private func send(_ request: ClientRequest, to server: MemberDocument) async -> [UInt8]? {
         let file = PoolFile(
             pool: pool, certificate: PoolFile.CertificateFiles(certificate: directory.serverCertificate, key: directory.serverKey),
             servers: [PoolFile.Server(name: server.name, query: server.apiAddress, key: server.key)])
         do {
             // These connections stay away from the agent's event loop.
             let client = try FailoverClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: Self.limits)
-            let answer = try await client.send(ClientRequest(.GET, path))
+            let answer = try await client.send(request)
             await client.shutdown()
             return [UInt8](answer.body)
         } catch {

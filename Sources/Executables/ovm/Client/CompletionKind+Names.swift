@@ -10,6 +10,7 @@ extension CompletionKind {
     static let taskNumbers = names(of: .task)
     static let openTaskNumbers = names(of: .openTask)
     static let tokenNumbers = names(of: .token)
+    static let networkNames = names(of: .network)
     static let ruleNames = names(of: .rule)
     static let accountNames = names(of: .account)
     static let groupNames = names(of: .group)

@@ -57,6 +57,7 @@ struct SimulateCommand: AsyncParsableCommand {
         settings.protection = protection
         settings.workload.snapshotMillionths = 60_000
         settings.workload.backupMillionths = 200_000
+        settings.workload.networkMillionths = 200_000
         settings.workload.restoreMillionths = 60_000
         settings.workload.movesDisks = moves
         // The check of moves counts each write, and a rollback or a restore discards some on purpose.

@@ -41,7 +41,7 @@ extension API {
             .post, "/v1/vms/{name}/interfaces", "Attaches a network interface. If the machine runs, this starts a task (202).",
             """
             Works like attaching a disk. The server must have the bridge, with enough free bandwidth for `rate`. Without a MAC address, \
-            the machine gets a permanent one from Xen's range.
+            the machine gets a permanent one. `bridge` must name a network that the machine's group may use.
             """,
             mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration])
     }

@@ -1,3 +1,5 @@
+import PoolModel
+
 package struct MachineDiskDocument: APIObject {
     package var device: String
     package var path: String?
@@ -30,12 +32,26 @@ package struct MachineInterfaceDocument: APIObject {
     package var mac: String
     package var bridge: String
     package var rateKbps: Int
+    package var addresses: [String]?
+    package var gateways: [String]?
+    package var sharedAddresses: [String]?
+    package var seenAddresses: [String]?
+    package var networkFirewall: [String]?
+    package var dropped: [String]?
+    package var filter: String?
 
     package static let schema = SchemaNotes(
         "MachineInterface", "A network interface of a virtual machine.",
         [
             Field("mac", "The MAC address, in lower case with colons. The request that detaches the interface takes this address."),
-            Field("bridge", "The name of the server's bridge."),
+            Field("bridge", "The name of its network."),
+            Field("addresses", .networkAddress, "The fixed addresses with their prefix lengths, one for each IP version."),
+            Field("gateways", .ipAddress, "The routers of these addresses."),
+            Field("sharedAddresses", .ipAddress, "Further addresses that the guest may use."),
+            Field("seenAddresses", .ipAddress, "Other addresses that the guest was last seen to use, or that its tools report."),
+            Field("networkFirewall", .firewallRule, "The firewall rules of its network."),
+            Field("dropped", .words(Forgery.allCases.map(\.rawValue)), "The kinds of forged frames that the filter has dropped lately."),
+            Field("filter", .words(["protected", "trusted", "unprotected"]), "Only a protected guest cannot forge frames."),
             Field("rateKbps", "The bandwidth in kilobits (1,000 bits) per second."),
         ])
 

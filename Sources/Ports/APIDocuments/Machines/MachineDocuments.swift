@@ -19,6 +19,11 @@ package struct MachineDocument: PageElement {
     package var warnings: [ConfigurationWarningDocument]?
     package var disks: [MachineDiskDocument]?
     package var interfaces: [MachineInterfaceDocument]?
+    package var addresses: [String]?
+    package var sshUser: String?
+    package var firewall: [String]?
+    package var cloudInit: CloudInitDocument?
+    package var notes: [String]?
     package var asksForDisplay: Bool?
     package var operations: [String]
     package var savedState: SavedStateDocument?
@@ -72,6 +77,16 @@ package struct MachineDocument: PageElement {
                 """),
             Field("disks", "The disks and CD drives, in the order of the vm.cfg. Only in the answer about a single machine."),
             Field("interfaces", "The network interfaces, in the order of the vm.cfg. Only in the answer about a single machine."),
+            Field(
+                "addresses", .ipAddress,
+                """
+                The fixed IP addresses, then those that the guest was last seen to use, then the shared ones. The guest controls the seen \
+                ones. Absent if none is known.
+                """),
+            Field("sshUser", .guestUser, "The account in the guest that cloud-init gives SSH keys; absent if there are no keys."),
+            Field("firewall", .firewallRule, "The machine's own firewall rules. Only in the answer about a single machine."),
+            Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),
+            Field("notes", "Sentences about faults of its network or its login, with advice. Only in the answer about a single machine."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine."),
             Field("operations", .machineOperation, "The operations that are allowed now, by the status, the lock and unmanaged domains."),
             Field(
@@ -229,15 +244,18 @@ package struct RequirementsDocument: APIObject {
 package struct InterfaceDocument: APIObject {
     package var bridge: String
     package var rateKbps: Int
+    package var mac: String?
 
     package static let schema = SchemaNotes(
         "Interface", "The requirements of a virtual network interface.",
         [
-            Field("bridge", "The name of the server's bridge."),
+            Field("mac", .interfaceName, "The MAC address; absent in a template."),
+            Field("bridge", "The name of its network."),
             Field("rateKbps", "The bandwidth in kilobits (1,000 bits) per second."),
         ])
 
-    package init(bridge: String, rateKbps: Int) {
+    package init(bridge: String, rateKbps: Int, mac: String? = nil) {
+        self.mac = mac
         self.bridge = bridge
         self.rateKbps = rateKbps
     }
@@ -246,6 +264,7 @@ package struct InterfaceDocument: APIObject {
 package struct MachineCreatedDocument: APIObject {
     package var machine: MachineDocument
     package var warnings: [ConfigurationWarningDocument]
+    package var notes: [String]?
     package var task: UInt64?
 
     package static let schema = SchemaNotes(
@@ -253,6 +272,7 @@ package struct MachineCreatedDocument: APIObject {
         [
             Field("machine", "The new virtual machine."),
             Field("warnings", "The warnings about its vm.cfg."),
+            Field("notes", "Sentences about the ways in which it differs from its template or its original; absent if there are none."),
             Field("task", "The task that makes its disks; absent if it has no new disks."),
         ])
 
@@ -279,104 +299,6 @@ package struct ConfigurationWarningDocument: APIObject {
     package init(line: Int, column: Int, message: String) {
         self.line = line
         self.column = column
-        self.message = message
-    }
-}
-
-package struct ExplanationDocument: APIObject {
-    package var machine: String
-    package var chosen: String?
-    package var blockedReason: String?
-    package var remedy: RemedyDocument?
-    package var servers: [ServerExplanationDocument]
-
-    package static let schema = SchemaNotes(
-        "Explanation", "The server on which a virtual machine would start, and all servers with their scores or refusals.",
-        [
-            Field("machine", "The name of the virtual machine."),
-            Field("chosen", "The name of the server that a start would choose; absent if every server is refused."),
-            Field("blockedReason", "The refusal of a start now, whatever the servers are. Absent if there is none."),
-            Field("remedy", "The advice that follows `blockedReason`, or the advice if no server can take the unchanged machine."),
-            Field("servers", "All servers: first the candidates, best first, then the refused servers, ordered by name."),
-        ])
-
-    package init(machine: String, chosen: String?, blockedReason: String? = nil, servers: [ServerExplanationDocument]) {
-        self.machine = machine
-        self.chosen = chosen
-        self.blockedReason = blockedReason
-        self.servers = servers
-    }
-}
-
-package struct ServerExplanationDocument: APIObject {
-    package var server: String
-    package var score: Int?
-    package var shares: SharesDocument?
-    package var refusal: RefusalDocument?
-    package var brokenRules: [BrokenRuleDocument]?
-
-    package static let schema = SchemaNotes(
-        "ServerExplanation", "The score of a server (its smallest share, in millionths), or the reason why it is refused.",
-        [
-            Field("server", "The server's name."),
-            Field("score", "The smallest of the shares, in millionths; absent if the server is refused."),
-            Field("shares", "The resources that would remain free. Absent if the server is refused."),
-            Field("refusal", "The first reason against the server. Absent if the server is a candidate."),
-            Field(
-                "brokenRules",
-                """
-                The soft rules that a start on this server would break; absent if there are none. A server that breaks fewer rules is \
-                better, whatever its score is.
-                """),
-        ])
-
-    package init(
-        server: String, score: Int?, shares: SharesDocument?, refusal: RefusalDocument?, brokenRules: [BrokenRuleDocument]? = nil
-    ) {
-        self.server = server
-        self.score = score
-        self.shares = shares
-        self.refusal = refusal
-        self.brokenRules = brokenRules
-    }
-}
-
-package struct SharesDocument: APIObject {
-    package var memory: Int
-    package var virtualCPUs: Int
-    package var network: Int
-    package var disk: Int
-
-    package static let schema = SchemaNotes(
-        "Shares", "The share of each resource that would remain free, in millionths.",
-        [
-            Field("memory", "The share of the memory."),
-            Field("virtualCPUs", "The share of the virtual CPUs."),
-            Field("network", "The share of the network bandwidth."),
-            Field("disk", "The share of the local disk space."),
-        ])
-
-    package init(memory: Int, virtualCPUs: Int, network: Int, disk: Int) {
-        self.memory = memory
-        self.virtualCPUs = virtualCPUs
-        self.network = network
-        self.disk = disk
-    }
-}
-
-package struct RefusalDocument: APIObject {
-    package var type: String
-    package var message: String
-
-    package static let schema = SchemaNotes(
-        "Refusal", "The reason why a server is refused.",
-        [
-            Field("type", .placementRefusal, "A stable identifier, such as `not-enough-memory`."),
-            Field("message", "A sentence with the figures."),
-        ])
-
-    package init(type: String, message: String) {
-        self.type = type
         self.message = message
     }
 }

@@ -3,8 +3,8 @@ extension API {
         Endpoint(
             .get, "/v1/vms", "All virtual machines, or a selection.",
             """
-            Ordered by name, without their vm.cfg. A machine must match all given values of `name`, `tag`, `status` and `server`. The \
-            command line selects machines by the same patterns and tags.
+            Ordered by name, without their vm.cfg. A machine must match all given values of `name`, `tag`, `status`, `server` and \
+            `address`. The command line selects machines by the same patterns and tags.
             """,
             kind: .list(by: .machineName),
             query: [
@@ -12,6 +12,7 @@ extension API {
                 APIParameter("tag", .selectingTag, "only those with this tag: KEY, or KEY=VALUE"),
                 APIParameter("status", .machineStatus, "only those in this status"),
                 APIParameter("server", .serverName, "only those on the server with this name"),
+                APIParameter("address", .anyAddress, "only those with this IP address or MAC address"),
             ], problems: [.notFound])
     }
 
@@ -67,8 +68,8 @@ extension API {
             .post, "/v1/vms/{name}/clone", "Clones a virtual machine with its disks.",
             """
             The clone gets copies of all disks, and a new UUID and new MAC addresses. Disks that virtual machines share (`w!`) stay \
-            shared. If the original runs, the guest of the clone boots as if its power had failed. Without `firstBoot`, the guest keeps \
-            its host name and its fixed address.
+            shared. If the original runs, the guest of the clone boots as if its power had failed. The clone gets its own IP addresses, and a copy \
+            of the firewall and of the cloud-init settings, with its own host name.
             """,
             status: 201, problems: [.notFound, .conflict, .badConfiguration])
     }

@@ -16,14 +16,17 @@ package struct CreateMachineRequest: APIObject {
     package var disks: [NewDiskRequest]?
     package var cd: String?
     package var networks: [String]?
-    package var firstBoot: FirstBootRequest?
+    package var interfaces: [InterfaceSettingsRequest]?
+    package var cloudInit: CloudInitRequest?
+    package var noCloudInit: Bool?
+    package var firewall: [String]?
     package var start: Bool?
 
     package static let schema = SchemaNotes(
         "CreateMachine",
         """
         A new virtual machine. With `configuration` it needs nothing else. Without it, the server writes the vm.cfg: send `name`, and \
-        `memoryMiB` or `template`. The size, the template, the repository, the disks, the networks and `firstBoot` are only for this form.
+        `memoryMiB` or `template`. The size, the template, the repository, the disks and the networks are only for this form.
         """,
         [
             Field("configuration", .configuration, "The vm.cfg text, at most 64 KiB."),
@@ -52,12 +55,15 @@ package struct CreateMachineRequest: APIObject {
             Field("disks", count: 0...APILimits.draftDisks, "The disks. The first sizes are for the disks of the template."),
             Field("cd", .volumeName, "The name of an ISO file, for example to install a system from."),
             Field(
-                "networks", .bridgeName, count: 0...APILimits.draftInterfaces,
+                "networks", .networkName, count: 0...APILimits.draftInterfaces,
                 """
-                The bridge of each network interface. From the template if absent, or else one interface with the bridge that most servers \
-                have.
+                The network of each interface. From the template if absent, or else the only network of the machine's group. \
+                Administrators otherwise get the bridge that most servers have.
                 """),
-            Field("firstBoot", "The settings for cloud-init."),
+            Field("interfaces", count: 0...PoolLimits.interfaces, "The addresses of the first interfaces, in their order."),
+            Field("cloudInit", "The settings for cloud-init. A machine from a template gets the default settings if this is absent."),
+            Field("noCloudInit", "Whether a machine from a template gets no cloud-init settings."),
+            Field("firewall", .firewallRule, count: 0...NetworkLimits.firewallRules, "The open ports; all if absent or empty."),
             Field("start", "Whether the machine starts as soon as its disks are ready (default: false)."),
         ])
 
@@ -65,7 +71,7 @@ package struct CreateMachineRequest: APIObject {
         configuration: String? = nil, preferredServers: [String]? = nil, name: String? = nil, autostart: Bool? = nil,
         startOrder: Int? = nil, startDelaySeconds: Int? = nil, group: String? = nil, memoryMiB: Int? = nil, virtualCPUs: Int? = nil,
         template: String? = nil, repository: String? = nil, disks: [NewDiskRequest]? = nil, cd: String? = nil, networks: [String]? = nil,
-        firstBoot: FirstBootRequest? = nil, start: Bool? = nil
+        start: Bool? = nil
     ) {
         self.configuration = configuration
         self.preferredServers = preferredServers
@@ -81,7 +87,6 @@ package struct CreateMachineRequest: APIObject {
         self.disks = disks
         self.cd = cd
         self.networks = networks
-        self.firstBoot = firstBoot
         self.start = start
     }
 }
@@ -188,11 +193,13 @@ package struct AttachDiskRequest: APIObject {
 
 package struct AttachInterfaceRequest: APIObject {
     package var interface: String
+    package var settings: InterfaceSettingsRequest?
 
     package static let schema = SchemaNotes(
         "AttachInterface", "A network interface as in the `vif` list of a vm.cfg.",
         [
-            Field("interface", .interfaceElement, "An element of the vm.cfg's `vif`, such as `bridge=xenbr0`.")
+            Field("interface", .interfaceElement, "An element of the vm.cfg's `vif`, such as `bridge=shop`."),
+            Field("settings", "Its addresses. It gets one from each range of its network if this is absent."),
         ])
 
     package init(interface: String) { self.interface = interface }

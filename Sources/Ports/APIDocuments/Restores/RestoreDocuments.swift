@@ -158,7 +158,7 @@ package struct RestoredObjectDocument: APIObject {
     package static let schema = SchemaNotes(
         "RestoredObject", "An object of a lost pool.",
         [
-            Field("kind", .words(["vm", "group", "account", "iso", "template", "rule", "plan"]), "The kind of the object."),
+            Field("kind", .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan"]), "The kind of the object."),
             Field("name", "Its name."),
             Field(
                 "status", .words(["restored", "new", "present", "left-out", "failed"]),

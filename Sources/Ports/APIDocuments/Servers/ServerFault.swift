@@ -62,7 +62,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .portUnavailable: "The agent cannot listen on one of its ports."
         case .agentSilent: "The agent does not answer on one of its ports."
         case .importFails: "Disk images cannot be imported."
-        case .firstBootFails: "The image with the settings for a machine's first boot cannot be made."
+        case .firstBootFails: "The seed image with a machine's cloud-init settings cannot be made."
         case .backupToolsFail: "The server cannot make backups."
         case .dataDirectoryUnusable: "The data directory cannot be used."
         case .dataDiskNearlyFull: "The disk with the data directory is nearly full. The agent stops when that disk is full."

@@ -21,40 +21,13 @@ package struct NewDiskRequest: APIObject {
     }
 }
 
-package struct FirstBootRequest: APIObject {
-    package var hostName: String?
-    package var keys: [String]?
-    package var address: String?
-    package var gateway: String?
-    package var nameServers: [String]?
-
-    package static let schema = SchemaNotes(
-        "FirstBoot", "The settings for the first boot of a guest with cloud-init. The pool's log keeps them, so send no secrets.",
-        [
-            Field("hostName", .hostName, "The name that the guest gives itself; the name of the machine if absent."),
-            Field(
-                "keys", .publicKey, count: 0...PoolLimits.firstBootKeys,
-                "Public SSH keys, as in `authorized_keys`: at most 32, of 16 KiB in all."),
-            Field("address", .networkAddress, "`ADDRESS/PREFIX`, such as `10.0.0.7/24`. The guest uses DHCP if absent."),
-            Field("gateway", .ipAddress, "The address of the router. It needs `address`."),
-            Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The addresses of the DNS servers."),
-        ])
-
-    package init(
-        hostName: String? = nil, keys: [String]? = nil, address: String? = nil, gateway: String? = nil, nameServers: [String]? = nil
-    ) {
-        self.hostName = hostName
-        self.keys = keys
-        self.address = address
-        self.gateway = gateway
-        self.nameServers = nameServers
-    }
-}
-
 package struct CloneMachineRequest: APIObject {
     package var name: String
     package var repository: String?
-    package var firstBoot: FirstBootRequest?
+    package var networks: [String]?
+    package var interfaces: [InterfaceSettingsRequest]?
+    package var cloudInit: CloudInitRequest?
+    package var noCloudInit: Bool?
     package var start: Bool?
     package var group: String?
     package var snapshot: String?
@@ -66,18 +39,22 @@ package struct CloneMachineRequest: APIObject {
             Field(
                 "repository", .repositoryName,
                 "The name of the repository for the disks. If absent, they stay in the repository of their originals."),
-            Field("firstBoot", "Settings that replace those of the original; absent if the guest keeps its own."),
+            Field(
+                "networks", .networkName, count: 0...APILimits.draftInterfaces,
+                "The network of each interface; as in the original if absent."),
+            Field("interfaces", count: 0...PoolLimits.interfaces, "The addresses of the first interfaces, in their order."),
+            Field("cloudInit", "Settings that replace those of the original. The host name is that of the clone by default."),
+            Field("noCloudInit", "Whether the clone gets no cloud-init settings, although the original has some."),
             Field("start", "Whether the clone starts as soon as its disks are ready (default: false)."),
             Field("group", .groupName, "The name of the group that shares the clone (default: the only group of the caller)."),
             Field("snapshot", .machineName, "The name of the snapshot to clone; absent for the present state."),
         ])
 
     package init(
-        name: String, repository: String? = nil, firstBoot: FirstBootRequest? = nil, start: Bool? = nil, group: String? = nil
+        name: String, repository: String? = nil, start: Bool? = nil, group: String? = nil
     ) {
         self.name = name
         self.repository = repository
-        self.firstBoot = firstBoot
         self.start = start
         self.group = group
     }

@@ -45,7 +45,8 @@ enum MachineWords {
         {vm}}
         """,
         .checkServerFirst: "=> Check the server first[: `ovm server show {server}`].{@server-show {server}}",
-        .chooseAnotherBridge: "=> Choose another bridge. [`ovm server show {server}` lists the bridges.]{@server-show {server}}",
+        .chooseAnotherBridge:
+            "=> Choose another network. [`ovm server show {server}` lists those that the server has.]{@server-show {server}}",
         .chooseLowerRate: "=> Choose a lower rate for the interface.",
         .choosePathInStorage:
             "=> Choose a path inside a storage folder. [`ovm server show {server}` lists these folders.]{@server-show {server}}",

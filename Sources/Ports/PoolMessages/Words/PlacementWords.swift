@@ -47,7 +47,10 @@ enum PlacementWords {
         => Clear the list of preferred servers, so that the pool may use any server[: `ovm vm set {vm} --preferred ""`].{@vm-set {vm}}
         """,
         .createBridge:
-            "=> Create the bridge {bridge} on server {server}{editable?, or choose another bridge[: `ovm vm edit {vm}`]{@vm-edit {vm}}}.",
+            """
+        => Provide the network {bridge} on server {server}[ (see `ovm network show {bridge}`)]{editable?, or choose another network[: \
+        `ovm vm edit {vm}`]{@vm-edit {vm}}}.
+        """,
         .detachOrStopHolder: """
         => Either detach the disk from {holder}[ (`ovm vm disk detach`)], or stop {holder}[ (`ovm vm stop {holder}`)]. If the guests share \
         a cluster file system on this disk, set the disk's access mode to `w!` in both vm.cfg files.{@vm-disk-detach}
@@ -99,7 +102,7 @@ enum PlacementWords {
         .isNotPreferred: "is not a preferred server of this virtual machine",
         .isUnfinished: "is still being created",
         .isUnreachable: "is unreachable",
-        .lacksBridge: "has no bridge {bridge}",
+        .lacksBridge: "lacks the network {bridge}",
         .lacksDomainType: "cannot run {type} domains",
         .lacksLocalStorage: "has {free} of local storage free, but the machine needs {needed}",
         .lacksMemory: "has {free} of memory free, but the machine needs {needed}",

@@ -66,6 +66,7 @@ package struct MachineDevices: Hashable, Sendable {
         }
         let needs = machine.requirements.interfaces
         interfaces = settings.interfaces.enumerated().map { index, interface in
+            if let known = machine.interfaces?.dropFirst(index).first { return NetworkText.line(of: known) }
             let rate = needs.indices.contains(index) ? ", \(QuantityText.rate(kilobits: needs[index].rateKbps))" : ""
             let bridge = needs.indices.contains(index) ? needs[index].bridge : interface.bridge ?? "the default bridge"
             return "\(interface.mac?.description ?? "none") on \(bridge)\(rate)"

@@ -9,6 +9,8 @@ package enum MachineText {
             .init("WANTED", isWide: true), .init("TAGS", .right, isWide: true), .init("EPOCH", .right, isWide: true),
             .init("ID", .right, isWide: true), .init("UUID", isWide: true),
         ]
+        let hasAddresses = machines.contains { $0.addresses != nil }
+        if hasAddresses { columns.insert(.init("ADDRESS"), at: 3) }
         // This column exists only in a pool that protects machines.
         let hasProtection = machines.contains { ["protected", "pending"].contains($0.protection?.status) }
         if hasProtection { columns.append(.init("PROTECTED")) }
@@ -23,6 +25,8 @@ package enum MachineText {
                 preferred(machine), machine.task.map(String.init) ?? "", machine.owner ?? "", machine.group ?? "",
                 machine.intent, String(machine.tagCount), String(machine.epoch), String(machine.id), machine.uuid,
             ]
+            let (addresses, rest) = ((machine.addresses ?? []).prefix(2), (machine.addresses?.count ?? 0) - 2)
+            if hasAddresses { cells.insert(addresses.joined(separator: ",") + (rest > 0 ? ",+\(rest)" : ""), at: 3) }
             if hasProtection { cells.append(ProtectionText.cell(of: machine.protection)) }
             table.add(hasBlockedReasons ? cells + [machine.wholeBlockedReason ?? ""] : cells)
         }
@@ -67,6 +71,11 @@ package enum MachineText {
         list.add("boots from", devices?.bootOrder.map(bootDevices))
         list.add(
             "interfaces", devices?.interfaces ?? needs.interfaces.map { "\($0.bridge), \(QuantityText.rate(kilobits: $0.rateKbps))" })
+        if machine.firewall != nil, !needs.interfaces.isEmpty { list.add("firewall", NetworkText.firewall(of: machine)) }
+        list.add(
+            "cloud-init",
+            machine.cloudInit.map { "host name \($0.hostName), user \($0.user), \(QuantityText.count($0.keys.count, "SSH key"))" })
+        list.add("log in", NetworkText.login(to: machine))
         list.add("disks", devices?.disks ?? needs.diskPaths)
         if needs.newImageMiB > 0 { list.add("disks to create", QuantityText.memory(mebibytes: needs.newImageMiB)) }
         list.add("when it ends", "power-off: \(needs.onPowerOff), reboot: \(needs.onReboot), crash: \(needs.onCrash)")
@@ -76,7 +85,7 @@ package enum MachineText {
         list.add("rules", machine.rules ?? [])
         list.add("task", machine.task.map(String.init))
         list.add("allows", machine.operations.joined(separator: ", "))
-        list.add("warnings", (machine.warnings ?? []).map { "vm.cfg:\($0.line):\($0.column): \($0.message)" })
+        list.add("warnings", (machine.warnings ?? []).map { "vm.cfg:\($0.line):\($0.column): \($0.message)" } + (machine.notes ?? []))
         return list
     }
 

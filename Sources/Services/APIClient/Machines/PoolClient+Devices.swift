@@ -25,8 +25,12 @@ extension PoolClient {
     }
 
     /// - Parameter interface: the interface in the syntax of the vm.cfg's `vif`.
-    package func attachInterface(_ interface: String, to name: String) async throws(ClientError) -> ChangedMachine {
-        try await change(API.attachInterface, name, body: AttachInterfaceRequest(interface: interface))
+    package func attachInterface(_ interface: String, to name: String, settings: InterfaceSettingsRequest? = nil) async throws(ClientError)
+        -> ChangedMachine
+    {
+        var request = AttachInterfaceRequest(interface: interface)
+        request.settings = settings
+        return try await change(API.attachInterface, name, body: request)
     }
 
     /// - Parameters:

@@ -1,3 +1,5 @@
+import PoolModel
+
 /// Public SSH keys from files such as `id_ed25519.pub` and `authorized_keys`.
 package enum PublicKeys {
     /// Reads one key from each line. Lines that are empty or begin with `#` have none.
@@ -9,20 +11,10 @@ package enum PublicKeys {
                 cause: "\(file) is a private key, which you must not share. Use the public key file, whose name ends in .pub.")
         }
         let lines = text.split(whereSeparator: \.isNewline).map { $0.trimmingPrefix { $0 == " " } }
-        let keys = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map(String.init)
-        guard !keys.isEmpty, keys.allSatisfy(isKey) else {
+        let keys = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map { String($0).replacing("\t", with: " ") }
+        guard !keys.isEmpty, keys.allSatisfy(CloudInit.isPublicKey) else {
             throw .badRequest(cause: "\(file) does not contain a public SSH key. Choose a file such as ~/.ssh/id_ed25519.pub.")
         }
         return keys
-    }
-
-    /// Whether a line has the type and the text of a key. Options can precede them, as in `authorized_keys`.
-    private static func isKey(_ line: String) -> Bool {
-        let words = line.split(separator: " ")
-        guard let type = words.firstIndex(where: { word in ["ssh-", "ecdsa-", "sk-"].contains { word.hasPrefix($0) } }) else {
-            return false
-        }
-        // The text of every key begins with the length of its type.
-        return words.indices.contains(type + 1) && words[type + 1].hasPrefix("AAAA")
     }
 }

@@ -16,6 +16,7 @@ package struct NameCompletion: Sendable {
         case openTask
         case token
         case rule
+        case network
         case account
         case group
         case repository
@@ -88,6 +89,7 @@ package struct NameCompletion: Sendable {
         case .openTask: return try await client.tasks().elements.filter { !$0.hasEnded }.flatMap(\.names)
         case .token: return try await client.tokens().names
         case .rule: return try await client.rules().names
+        case .network: return try await client.readAll(NetworkAPI.listNetworks).names
         case .account: return try await client.accounts().names
         case .group: return try await client.groups().names
         case .repository: return try await client.repositories().names

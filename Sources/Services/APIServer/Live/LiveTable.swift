@@ -10,7 +10,7 @@ protocol VersionedObject {
 
 extension StoredMachine: VersionedObject {
     var documentNumber: UInt64 { machine.id.number }
-    var changedAt: LogIndex { machine.changedAt }
+    var changedAt: LogIndex { max(machine.changedAt, machine.portsChangedAt) }
 }
 
 extension Server: VersionedObject { var documentNumber: UInt64 { id.number } }

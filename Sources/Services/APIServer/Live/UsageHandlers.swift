@@ -12,6 +12,9 @@ package protocol MemberReading: Sendable {
     ///
     /// - Parameter path: the path with its query.
     func read(_ path: String, from server: MemberDocument) async -> [UInt8]?
+
+    /// Does the same with a JSON document, for a request that may be repeated.
+    func post(_ body: [UInt8], to path: String, of server: MemberDocument) async -> [UInt8]?
 }
 
 /// The load over time.

@@ -42,7 +42,8 @@ struct DeviceHandlers: Handlers {
     }
 
     func attachInterface(_ request: APIRequest, _ wanted: AttachInterfaceRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        return try await changeDevice(.attachInterface, .attachInterface(wanted.interface), request)
+        let settings = try wanted.settings.map(NetworkValues.settings)
+        return try await changeDevice(.attachInterface, .attachInterface(wanted.interface), request, settings: settings)
     }
 
     func detachInterface(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
@@ -52,15 +53,16 @@ struct DeviceHandlers: Handlers {
     }
 
     private func changeDevice(
-        _ kind: DeviceChangeKind, _ edit: DeviceEdit, _ request: APIRequest, isForced: Bool = false
+        _ kind: DeviceChangeKind, _ edit: DeviceEdit, _ request: APIRequest, isForced: Bool = false, settings: InterfaceSettings? = nil
     ) async throws(APIRefusal) -> Reply<MachineDocument> {
         let reference = try References.machine(request)
         // The change is based on the current text and has its digest. If the text changes in the meantime, the change is refused.
         let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.machine(reference) }.document
-        let change: DeviceChange
+        var change: DeviceChange
         var refusal: APIRefusal?
         do throws(APIRefusal) {
             change = try Self.change(of: machine, kind, edit, isForced: isForced, api.review)
+            if let settings { change.interfaces[change.interfaces.count - 1].settings = settings }
         } catch {
             // A repeated request may fail here because its first attempt has already made the change. So a void change is sent with the
             // same key, which finds the result of the first attempt. Without such a result, the state machine refuses the void change,
@@ -103,7 +105,14 @@ struct DeviceHandlers: Handlers {
         } catch {
             throw APIRefusal(error)
         }
-        let requirements = try MachineReading.requirements(edited.settings)
+        var requirements = try MachineReading.requirements(edited.settings)
+        // A change of one device leaves the other interfaces where they are, whatever their `vlan` would select now.
+        for (index, interface) in requirements.interfaces.enumerated() where interface.vlan != nil {
+            let address =
+                interface.address ?? (kind == .attachInterface ? nil : machine.requirements.interfaces.dropFirst(index).first?.address)
+            guard let known = machine.requirements.interfaces.first(where: { $0.address == address }) else { continue }
+            (requirements.interfaces[index].bridge, requirements.interfaces[index].vlan) = (known.bridge, nil)
+        }
         return DeviceChange(
             DeviceOperation(kind, device: edited.device, element: edited.element, isForced: isForced),
             basis: PoolState.digest(ofConfiguration: machine.configuration), configuration: edited.text,

@@ -60,7 +60,7 @@ extension HypervisorReview {
         var document = MachineDocument(machine, state, isComplete: true)
         document.protection = MachineProtectionDocument(explaining: machine, state)
         document.configurationVersion = ConfigurationEdit.configurationVersion(of: machine)
-        document.interfaces = machine.requirements.interfaces.compactMap { MachineInterfaceDocument($0) }
+        var interfaces: [InterfaceConfiguration] = []
         let warnings: [ConfigurationWarning]
         do throws(DomainConfigurationError) {
             let configuration =
@@ -68,6 +68,7 @@ extension HypervisorReview {
                     try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
                 }
             document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
+            interfaces = configuration.settings.interfaces
             document.asksForDisplay = configuration.settings.asksForDisplay
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
@@ -76,6 +77,7 @@ extension HypervisorReview {
             // A newer agent accepted this text, but this agent cannot read it.
             warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]
         }
+        document.addGuest(of: machine, interfaces, state)
         if !request.usable.sees(machine) { document.hidePasswords() }
         document.warnings = warnings.isEmpty ? nil : warnings.map { ConfigurationWarningDocument($0) }
         return document
@@ -100,13 +102,5 @@ extension MachineDiskDocument {
         self.init(
             device: disk.virtualDevice, path: disk.target.isEmpty ? nil : disk.hostPath ?? disk.target, isCDROM: disk.isCDROM,
             isReadOnly: disk.access == .read || disk.access == .sharedRead)
-    }
-}
-
-extension MachineInterfaceDocument {
-    /// Nil without an address. The interfaces of a stored machine always have one.
-    fileprivate init?(_ interface: InterfaceRequirement) {
-        guard let address = interface.address else { return nil }
-        self.init(mac: MACAddress(value: address).description, bridge: interface.bridge, rateKbps: interface.rate.count)
     }
 }

@@ -33,9 +33,22 @@ struct MachineHandlers: Handlers {
     }
 
     func createMachine(_ request: APIRequest, _ wanted: CreateMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        var guest = try NewGuest(
+            interfaces: wanted.interfaces, firewall: wanted.firewall, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
         let draft = try await MachineDraftHandlers(api: api).draft(of: wanted, request)
         let text = draft?.machine.text ?? wanted.configuration ?? ""
         let read = try MachineReading(text, named: wanted.name)
+        for note in draft?.notes ?? [] { guest.note(note) }
+        if guest.asksForCloudInit || wanted.template != nil {
+            let caller = try await callers.caller(of: request)
+            guest = try await reads.look(request, .linearizable) { [guest] state, _ throws(APIRefusal) in
+                var chosen = guest
+                chosen.choose(for: read.name, by: caller, isLikely: true, copying: nil, state)
+                return chosen
+            }.document
+        } else if wanted.disks?.first?.volume != nil, wanted.cd == nil, wanted.noCloudInit != true {
+            guest.note("The machine has no cloud-init settings. If its disk is a cloud image, nobody can log in until it gets an SSH key.")
+        }
         let preferred = try Self.preferredServers(wanted.preferredServers ?? [])
         let autostart = try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds)
         let definition = MachineDefinition(
@@ -45,13 +58,15 @@ struct MachineHandlers: Handlers {
             // The settings of a template were allowed when the template was created.
             hostSettings: api.review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
             startsWhenReady: wanted.start ?? false, protection: try ProtectionReading.wish(wanted.protect) ?? .auto)
-        return try await create(definition, read, request)
+        return try await create(definition, guest, read, request)
     }
 
     /// Creates a machine, and answers with the warnings about its configuration.
     func create(
-        _ definition: MachineDefinition, _ read: MachineReading, _ request: APIRequest
+        _ definition: MachineDefinition, _ guest: NewGuest, _ read: MachineReading, _ request: APIRequest
     ) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        var definition = definition
+        try guest.complete(&definition)
         // The machine is read by its name. After a repeated request, this request may have another random UUID than the first one.
         let path = API.showMachine.path(read.name.text)
         let written = try await writes.write(.createMachine(definition), for: request)
@@ -66,7 +81,9 @@ struct MachineHandlers: Handlers {
                 warnings: warnings.map { ConfigurationWarningDocument($0) },
                 task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
         }
-        return Reply(made.document, made, status: 201, headers: [.location(path)])
+        var document = made.document
+        document.notes = guest.notes.isEmpty ? nil : guest.notes
+        return Reply(document, made, status: 201, headers: [.location(path)])
     }
 
     func changeMachine(_ request: APIRequest, _ wanted: ChangeMachineRequest) async throws(APIRefusal) -> Reply<MachineDocument> {

@@ -79,9 +79,17 @@ struct MachineReading: Hashable, Sendable {
                     .badConfiguration, cause: "A network interface in the configuration has an invalid rate.",
                     remedy: "Set `rate` to a value between 1Kb/s and \(fastestRate / 1_000_000)Gb/s.")
             }
-            interfaces.append(
-                InterfaceRequirement(
-                    bridge: interface.bridge ?? defaultBridge, rate: KilobitsPerSecond(rate), address: interface.mac?.value))
+            var requirement = InterfaceRequirement(
+                bridge: interface.bridge ?? defaultBridge, rate: KilobitsPerSecond(rate), address: interface.mac?.value)
+            if let vlan = interface.vlan, !interface.isOnOpenVSwitch {
+                guard let tag = Int(vlan), NetworkLimits.vlans.contains(tag) else {
+                    throw APIRefusal(
+                        .badConfiguration, cause: "A network interface in the configuration has the VLAN \(APIRefusal.shown(vlan)).",
+                        remedy: "Write one VLAN ID from 1 to 4094. For several VLANs, give the machine several interfaces.")
+                }
+                requirement.vlan = tag
+            }
+            interfaces.append(requirement)
         }
         return MachineRequirements(
             domainType: domainType(settings), memory: Mebibytes(settings.memoryMebibytes), virtualCPUs: settings.virtualCPUs,

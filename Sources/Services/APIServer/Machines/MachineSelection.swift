@@ -1,16 +1,23 @@
 import APIDocuments
 import PoolModel
 import PoolStateMachine
+import VMConfigFile
 
-/// The filter of a list of virtual machines: a name pattern, a tag, a status and a server. All given conditions must match.
+/// The filter of a list of virtual machines: a name pattern, a tag, a status, a server and an address. All given conditions must match.
 struct MachineSelection: Sendable {
     private let pattern: NamePattern?
     private let tag: TagSelector?
     private let status: MachineStatus?
     private let server: ServerName?
+    private let address: (ip: IPAddress?, mac: UInt64?)?
 
     init(_ request: APIRequest) throws(APIRefusal) {
         pattern = request.query["name"].map { NamePattern($0) }
+        address = try request.query["address"].map { (text) throws(APIRefusal) in
+            let (ip, mac) = (IPAddress(text), MACAddress(text)?.value)
+            guard ip != nil || mac != nil else { throw .badValue("address", text, expected: "an IP address or a MAC address") }
+            return (ip, mac)
+        }
         tag = try request.query["tag"].map { (text) throws(APIRefusal) in
             guard let selector = TagSelector(text) else { throw .badValue("tag", text, expected: "KEY or KEY=VALUE") }
             return selector
@@ -38,6 +45,8 @@ struct MachineSelection: Sendable {
     private func includes(_ stored: StoredMachine) -> Bool {
         if let pattern, !pattern.matches(stored.machine.name.text) { return false }
         if let status, stored.status != status { return false }
+        if let ip = address?.ip, !stored.machine.addresses.contains(ip) { return false }
+        if let mac = address?.mac, !stored.machine.requirements.interfaces.contains(where: { $0.address == mac }) { return false }
         guard let tag else { return true }
         guard let value = stored.machine.tags[tag.key] else { return false }
         return tag.value == nil || tag.value == value

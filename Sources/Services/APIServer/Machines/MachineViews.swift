@@ -4,6 +4,7 @@ import MachineLifecycle
 import Placement
 import PoolModel
 import PoolStateMachine
+import VMConfigFile
 
 extension MachineDocument {
     /// - Parameter isComplete: whether to include the vm.cfg and the rules.
@@ -29,6 +30,9 @@ extension MachineDocument {
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
         protection = MachineProtectionDocument(machine)
+        let known = machine.addresses
+        addresses = known.isEmpty ? nil : known.map(\.description)
+        sshUser = machine.cloudInit.flatMap { $0.keys.isEmpty ? nil : $0.user }
         (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
     }
 }
@@ -43,7 +47,9 @@ extension RequirementsDocument {
     init(_ requirements: MachineRequirements) {
         self.init(
             domainType: requirements.domainType.rawValue, memoryMiB: requirements.memory.count, virtualCPUs: requirements.virtualCPUs,
-            interfaces: requirements.interfaces.map { InterfaceDocument(bridge: $0.bridge, rateKbps: $0.rate.count) },
+            interfaces: requirements.interfaces.map {
+                InterfaceDocument(bridge: $0.bridge, rateKbps: $0.rate.count, mac: $0.address.map { MACAddress(value: $0).description })
+            },
             diskPaths: requirements.diskPaths, newImageMiB: requirements.newImageSize.count,
             maximumMemoryMiB: requirements.maximumMemory.count, maximumVirtualCPUs: requirements.maximumVirtualCPUs,
             onPowerOff: requirements.endActions.onPowerOff.rawValue, onReboot: requirements.endActions.onReboot.rawValue,

@@ -1,5 +1,6 @@
 package import AgentPorts
 package import CoreMetrics
+package import NetworkPorts
 import NIOConcurrencyHelpers
 import PoolModel
 package import UsageRecords
@@ -11,6 +12,7 @@ package struct APIMonitoring: Sendable {
     let usage: Usage?
     let history: UsageHistory?
     let members: (any MemberReading)?
+    let networks: (any NetworkPort)?
 
     /// Reads the resources that the pool's domains use, from this server's hypervisor.
     package typealias Usage = @Sendable () async throws(HypervisorError) -> [DomainUsage]
@@ -21,11 +23,13 @@ package struct APIMonitoring: Sendable {
     ///   - usage: must return within a few seconds, even if the hypervisor hangs (`HypervisorPort.usage`). Nil without a hypervisor.
     ///   - history: the use of this server over time.
     ///   - members: reads the same from other servers.
+    ///   - networks: sends and finds the frames of a check.
     /// - Precondition: all names of metrics are different.
     package init(
         factory: any MetricsFactory, sources: [any MetricsSource], usage: Usage? = nil, history: UsageHistory? = nil,
-        members: (any MemberReading)? = nil
+        members: (any MemberReading)? = nil, networks: (any NetworkPort)? = nil
     ) {
+        self.networks = networks
         self.factory = factory
         self.sources = sources
         self.usage = usage

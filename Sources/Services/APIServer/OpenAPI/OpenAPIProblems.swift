@@ -79,6 +79,7 @@ enum OpenAPIProblems {
         return switch operation.path.split(separator: "/").dropFirst().first {
         case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: .servers)
         case "rules": .notFound("rule", "spread-wbe", among: ["spread-web"], list: .rules)
+        case "networks": .notFound("network", "shpo", among: ["shop"], list: .networks)
         case "accounts": .notFound("account", "vear", among: ["vera"], list: .accounts)
         case "groups": .notFound("group", "shpo", among: ["shop"], list: .groups)
         case "tokens": .notFound("join token", "12", list: .joinTokens)
@@ -166,6 +167,7 @@ enum OpenAPIProblems {
         case "receiveUpload": UploadHandlers.wrongOffset(0, expected: 1_048_576)
         case "openConsole", "openDisplay", "showConsoleLog": ConsoleHandlers.withoutConsole("web01", MachineStatus.poweredOff.rawValue)
         case let name where SnapshotHandlers.conflicts[name] != nil: APIRefusal(SnapshotHandlers.conflicts[name] ?? offAlready)
+        case let name where NetworkHandlers.conflicts[name] != nil: APIRefusal(NetworkHandlers.conflicts[name] ?? offAlready)
         default: APIRefusal(conflicts[operation.identifier] ?? storageConflicts[operation.identifier] ?? offAlready)
         }
     }

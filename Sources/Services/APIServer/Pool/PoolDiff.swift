@@ -33,7 +33,7 @@ struct PoolDiff {
     /// The fields that are not compared, because they are derived from other objects or are internal numbers.
     private static let foreignServerFields: Set = ["free", "capacity", "overcommittedMiB", "isMaster", "machineCount", "blockedReason"]
     private static let foreignMachineFields: Set = [
-        "id", "epoch", "task", "tagCount", "operations", "rules", "suspendsTo", "blockedReason",
+        "id", "epoch", "task", "tagCount", "operations", "rules", "suspendsTo", "blockedReason", "notes",
     ]
 
     /// - Parameter usable: the machines whose passwords the reader may see.
@@ -55,6 +55,7 @@ struct PoolDiff {
         try compareAccounts()
         try compareGroups()
         try compareStorage()
+        try compareNetworks()
     }
 
     private mutating func note(_ step: PoolStep, _ event: PoolEvent?, _ object: ObjectName) {
@@ -131,6 +132,20 @@ struct PoolDiff {
         }
     }
 
+    private mutating func compareNetworks() throws(APIRefusal) {
+        let (before, after) = (span.before, span.after)
+        func fields(_ name: NetworkName, _ state: PoolView) throws(APIRefusal) -> DocumentFields? {
+            guard let network = state.network(name.text) else { return nil }
+            var document = NetworkDocument(network, machines: 0, state)
+            for index in document.ranges.indices { document.ranges[index].used = 0 }
+            return try DocumentFields(document, without: ["servers", "machineCount"])
+        }
+        for name in Set((before.networks + after.networks).map(\.name)).sorted() where before.network(name.text) != after.network(name.text)
+        {
+            try add(.network, name.text, try fields(name, before), try fields(name, after))
+        }
+    }
+
     // MARK: Differences
 
     mutating func add(
@@ -188,6 +203,7 @@ struct PoolDiff {
     private static func fields(of machine: VirtualMachine, _ state: PoolView, usable: Visibility) throws(APIRefusal) -> DocumentFields {
         var document = MachineDocument(machine, state, isComplete: true)
         if !usable.sees(machine) { document.hidePasswords() }
+        if SavedGuest(machine, withSecrets: false) != nil { document.addGuest(of: machine, [], state) }
         var fields = try DocumentFields(document, without: foreignMachineFields)
         for (key, value) in machine.tags { fields.add(value, as: "tags.\(key)") }
         return fields

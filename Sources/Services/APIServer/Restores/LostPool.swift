@@ -9,6 +9,7 @@ import VMConfigFile
 enum LostObject: Sendable {
     case group(SavedPool.Group)
     case account(SavedPool.Account)
+    case network(CreateNetworkRequest)
     case iso(SavedPool.File, RestoreSource)
     case template(SavedPool.Template, RestoreSource)
     case machine(RestoreSource)
@@ -34,6 +35,7 @@ enum LostObject: Sendable {
             .sorted { ($0.backup.subject.name, $1.backup.time, $0.backup.id) < ($1.backup.subject.name, $0.backup.time, $1.backup.id) }
         guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map { .machine($0) } }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
+        objects += (saved.networks ?? []).map(LostObject.network)
         objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
         for machine in machines {
             let (subject, isOfPool) = (machine.backup.subject, machine.pool == source.backup.subject.identifier)
@@ -57,6 +59,7 @@ enum LostObject: Sendable {
             switch self {
             case .group(let group): ("group", group.name)
             case .account(let account): ("account", account.name)
+            case .network(let network): ("network", network.name)
             case .iso(let file, _): ("iso", file.name)
             case .template(let template, _): ("template", template.name)
             case .machine(let source): ("vm", source.backup.subject.name)
@@ -84,6 +87,7 @@ enum LostObject: Sendable {
         switch self {
         case .group(let group): return GroupName(group.name).flatMap(state.group(named:)).map { _ in Present() }
         case .account(let account): return state.account(named: account.name).map { _ in Present() }
+        case .network(let network): return state.network(network.name).map { _ in Present() }
         case .rule(let rule): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
         case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
         case .absentMachine: return nil
@@ -157,8 +161,11 @@ struct LostObjectReading {
             name: try valid(NameRule.accepts(account.name, longest: 64) ? account.name : nil, "name"),
             role: try valid(OperatorRole(word: account.role), "role"), seesWholePool: account.seesWholePool, password: password,
             groups: try References.groups(account.groups), externalIdentity: identity, lifetimeMilliseconds: lifetime)
-        return .restore(
-            .create(.createAccount(definition), then: account.isLocked ? [.account(.named(account.name), .setLocked(true))] : []))
+        var details: [AccountRequest] = account.isLocked ? [.setLocked(true)] : []
+        if let keys = account.keys, !keys.isEmpty {
+            details.append(.changeKeys(ListChange(clears: true, added: try NetworkValues.keys(keys))))
+        }
+        return .restore(.create(.createAccount(definition), then: details.map { .account(.named(account.name), $0) }))
     }
 
     private mutating func lacks(_ files: [SavedPool.File], in source: RestoreSource) -> Bool {

@@ -42,7 +42,9 @@ struct MachineRestore {
         let isCopy = !mustBeOriginal && (source.namesake(in: state) != nil || name ?? former != former)
         let name = name ?? freeName(like: former)
         var settings = isCopy ? original.settings.copied(as: name.text) : original.settings
-        if isCopy {
+        if isCopy, saved.guest?.cloudInit != nil {
+            notes.append("The copy has a new UUID, new MAC addresses, new IP addresses, its own host name and no tags.")
+        } else if isCopy {
             notes.append(
                 """
                 The copy has a new UUID, new MAC addresses and no tags. Its guest still has the host name and any fixed IP address of \
@@ -68,11 +70,15 @@ struct MachineRestore {
         var autostart = AutostartSettings()
         (autostart.isOn, autostart.order, autostart.delay) = (saved.autostart, saved.startOrder, .seconds(saved.startDelaySeconds))
         if caller.hasShares { (autostart.order, autostart.delay) = (max(autostart.order, AutostartSettings().order), .zero) }
-        let definition = MachineDefinition(
+        var definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: preferredServers(),
             configuredName: read.configuredName, autostart: autostart, group: group,
             hostSettings: hostSettings, volumes: volumes.definitions,
             protection: saved.protection == ProtectionWish.off.rawValue ? .off : .auto)
+        let guest = try NewGuest(
+            saved.guest, for: name, read.requirements.interfaces, isCopy: isCopy, isAdministrator: caller.role == .administrator, state)
+        try guest.complete(&definition)
+        notes += guest.notes
         var details = isCopy ? [] : tags()
         if caller.role >= .manager, let owner = source.owner(in: state, for: group) {
             details.append(.assign(owner: .numbered(owner.id), group: nil))

@@ -70,6 +70,7 @@ struct AdoptionPlan: Sendable {
         var present = OracleRepository.Present(of: repository, state)
         for object in DescribedObject.all(in: repository, survey.files, descriptions, for: group, state, &present) {
             add(object.word, object.source, object.name, .described(object))
+            steps[steps.count - 1].document.notes += object.notes
         }
         let described = steps.count
         let found = OracleRepository(

@@ -1,5 +1,6 @@
 import APIDocuments
 import AgentPorts
+import FoundationEssentials
 import PoolModel
 import PoolStateMachine
 import VMConfigFile
@@ -8,7 +9,7 @@ import VMConfigFile
 struct DescribedObject: Sendable {
     private enum Content: Sendable {
         case volume(VolumeDefinition)
-        case machine(UniqueIdentifier)
+        case machine(UniqueIdentifier, NewGuest?)
         case template
     }
 
@@ -66,8 +67,8 @@ struct DescribedObject: Sendable {
             let (content, word, name): (Content, AdoptedKindWord, String)
             if let uuid = description.values[.uuid].flatMap({ UniqueIdentifier($0) }) {
                 guard present.machines[uuid.description] == nil else { continue }
-                (content, word) = (.machine(uuid), .machine)
                 name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.machineNames)
+                (content, word) = (.machine(uuid, guest(in: description, named: name, state)), .machine)
                 present.machines[uuid.description] = name
             } else {
                 guard let disks = children[key], !parentsOfKnown.contains(key) else { continue }
@@ -90,6 +91,25 @@ struct DescribedObject: Sendable {
         return singles + parents
     }
 
+    /// Nil if the description has no network settings that can be read.
+    private static func guest(in description: Description, named name: String, _ state: PoolView) -> NewGuest? {
+        guard let json = description.values[.guest] else { return nil }
+        do {
+            let read = try MachineReading(description.configuration, named: name)
+            let saved = try APIJSON.decode(SavedGuest.self, from: Data(json.utf8))
+            // Only an administrator can adopt a machine with its MAC addresses.
+            return try NewGuest(saved, for: read.name, read.requirements.interfaces, isCopy: false, isAdministrator: true, state)
+        } catch {
+            return nil
+        }
+    }
+
+    /// The differences between the machine and its description, in sentences.
+    var notes: [String] {
+        guard case .machine(_, let guest) = content, description.values[.guest] != nil else { return [] }
+        return guest?.notes ?? ["The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."]
+    }
+
     func command(_ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch content {
         case .volume(let volume):
@@ -97,16 +117,17 @@ struct DescribedObject: Sendable {
             // Its template is lost.
             return .createVolume(
                 VolumeDefinition(name: volume.name, kind: .disk, repository: volume.repository, origin: volume.origin, group: group))
-        case .machine(let uuid):
+        case .machine(let uuid, let guest):
             let text = try configuration()
             let read = try MachineReading(text, named: name)
             // The next run adopts a volume that the vm.cfg does not have any more.
             let paths = Set(read.requirements.diskPaths.map(StoragePath.normalized))
-            return .createMachine(
-                MachineDefinition(
-                    name: read.name, uuid: uuid, configuration: text, requirements: read.requirements, preferredServers: [],
-                    configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
-                    volumes: volumes.filter { paths.contains(place.path(of: $0.file)) }))
+            var definition = MachineDefinition(
+                name: read.name, uuid: uuid, configuration: text, requirements: read.requirements, preferredServers: [],
+                configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
+                volumes: volumes.filter { paths.contains(place.path(of: $0.file)) })
+            try guest?.complete(&definition)
+            return .createMachine(definition)
         case .template:
             let text = try configuration()
             let read = try MachineReading(text, named: name)

@@ -14,6 +14,8 @@ struct Description: Hashable, Sendable {
         /// The name of the description of the machine or template that a volume was made with.
         case parent
         case approved
+        /// Of a machine: `SavedGuest` as JSON, without the user data.
+        case guest
         case firstBoot = "first-boot"
     }
 

@@ -1,3 +1,4 @@
+import APIDocuments
 import PoolModel
 import PoolStateMachine
 import VMConfigFile
@@ -30,9 +31,12 @@ struct DescriptionWriter {
             let (name, own) = (Description.name(ofMachine: machine.uuid), state.volumes(of: machine))
             for volume in own where volume.madeWith == machine.id { parents[volume.id] = name }
             let text = configuration(of: machine, without: own.filter { !$0.wasReady }.map { state.path(of: $0) })
+            let values: [Description.Key: String?] = [
+                .name: machine.name.text, .uuid: machine.uuid.description, .places: line(of: machine.requirements),
+                .guest: SavedGuest(machine, withSecrets: false).flatMap(Self.json),
+            ]
             add(
-                name, [.name: machine.name.text, .uuid: machine.uuid.description, .places: line(of: machine.requirements)], machine.group,
-                text,
+                name, values, machine.group, text,
                 to: Set(own.filter { $0.kind == .disk }.map(\.repository)))
         }
         for template in state.templates {
@@ -54,6 +58,10 @@ struct DescriptionWriter {
             add(Description.name(of: .volume, file: volume.file), values, volume.group, to: [volume.repository])
         }
         return texts
+    }
+
+    private static func json(of guest: SavedGuest) -> String? {
+        do { return String(decoding: try APIJSON.bytes(of: guest), as: UTF8.self) } catch { return nil }
     }
 
     /// - Parameter paths: the disks that were never complete. A file at such a path is somebody else's, and no adoption may attach it.

@@ -70,7 +70,7 @@ struct MachineDraft: Sendable {
         }
     }
 
-    /// Removes the disks with the settings for the first boot. They have the name and the address of the original.
+    /// Removes the seed images of earlier versions. They have the name and the address of the original.
     mutating func removeFirstBoot() {
         settings.disks.removeAll { disk in disk.hostPath.flatMap { state.volume(atPathOnServers: $0) }?.isFirstBoot ?? false }
     }
@@ -102,15 +102,6 @@ struct MachineDraft: Sendable {
                 try attach(state.path(of: volume))
             }
         }
-    }
-
-    /// Adds the settings for the first boot as a small ISO file. Guests find it by its label, so its device does not matter.
-    mutating func addFirstBoot(_ boot: FirstBoot) throws(APIRefusal) {
-        var disk = DiskConfiguration()
-        disk.virtualDevice = "xvdp"
-        disk.access = .read
-        disk.target = try add(.iso, .firstBoot(boot), in: try place(for: Mebibytes(1)), named: "first-boot")
-        settings.disks.append(disk)
     }
 
     /// Inserts an ISO file into an empty drive, or into a new one.
@@ -163,10 +154,10 @@ struct MachineDraft: Sendable {
 
     /// Adds a new volume. Returns the path under which servers will open it.
     private mutating func add(
-        _ kind: VolumeKind, _ origin: VolumeOrigin, in place: RepositoryReference, named word: String? = nil
+        _ kind: VolumeKind, _ origin: VolumeOrigin, in place: RepositoryReference
     ) throws(APIRefusal) -> String {
         let repository = try state.repository(at: place)
-        let name = try names.next(word ?? (kind == .templateDisk ? "template" : "disk"), besides: volumes.map(\.name), state) {
+        let name = try names.next(kind == .templateDisk ? "template" : "disk", besides: volumes.map(\.name), state) {
             repository.place.path(of: kind.file(named: $0, in: repository.place.kind))
         }
         volumes.append(VolumeDefinition(name: name, kind: kind, repository: .numbered(repository.id), origin: origin, group: group))

@@ -16,6 +16,8 @@ struct MachineDraftHandlers: Handlers {
     struct TemplatedDraft: Sendable {
         let machine: MachineDraft
         let template: DomainConfiguration?
+        /// The differences from the template, in sentences.
+        let notes: [String]
     }
 
     /// Writes the configuration that a request describes. Nil if the request has a whole vm.cfg.
@@ -27,8 +29,9 @@ struct MachineDraftHandlers: Handlers {
             }
             return nil
         }
-        let values = try DraftValues(wanted)
-        return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try values.draft(in: state) }.document
+        let (values, caller) = (try DraftValues(wanted), try await callers.caller(of: request))
+        return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try values.draft(for: caller, in: state) }
+            .document
     }
 
     /// Creates a machine with copies of the disks of another one.
@@ -36,27 +39,37 @@ struct MachineDraftHandlers: Handlers {
         let name = try MachineReading.name(wanted.name)
         let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
-        let boot = try wanted.firstBoot.map { (boot) throws(APIRefusal) in try FirstBoot(boot, machine: name) }
-        let (draft, original) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
+        let asked = try NewGuest(
+            interfaces: wanted.interfaces, firewall: nil, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
+        let caller = try await callers.caller(of: request)
+        try RequestValues.check(wanted.networks?.count ?? 0, "A clone can have", 0...APILimits.draftInterfaces, "network interfaces")
+        let (draft, original, guest) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             let original = try state.machine(atPath: request.parameter("name"))
             let past = try wanted.snapshot.map { (name) throws(APIRefusal) in try PastMachine(name, of: original, state) }
-            let settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
+            var settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
+            if let networks = wanted.networks { settings.interfaces = try settings.interfaces.moved(to: networks) }
             var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
             draft.removeFirstBoot()
+            let hadSeed = draft.settings.disks.count < settings.disks.count
             try draft.copyDisks(as: .disk)
-            if let boot { try draft.addFirstBoot(boot) }
-            return (draft, original)
+            // The clone gives its owner the user data of the original.
+            guard original.cloudInit?.userData.isEmpty != false || request.usable.sees(original) else {
+                throw APIRefusal(PoolRefusal(.notAllowed, .administratorOnly))
+            }
+            var guest = asked
+            guest.choose(for: name, by: caller, isLikely: hadSeed, copying: original, state)
+            return (draft, original, guest)
         }.document
         let read = try MachineReading(draft.text, named: name.text)
         // A user may not choose an early start or a delay, so a user's clone does not get them.
         let usual = AutostartChange(order: max(original.autostart.order, AutostartSettings().order), delay: .zero)
-        let autostart = try await callers.caller(of: request).hasShares ? original.autostart.changed(by: usual) : original.autostart
+        let autostart = caller.hasShares ? original.autostart.changed(by: usual) : original.autostart
         let definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements,
             preferredServers: original.preferredServers.map { .numbered($0) }, configuredName: read.configuredName,
             autostart: autostart, group: group, hostSettings: api.review.hostSettings(of: read.configuration), volumes: draft.volumes,
             startsWhenReady: wanted.start ?? false, protection: original.protection == .off ? .off : .auto)
-        return try await MachineHandlers(api: api).create(definition, read, request)
+        return try await MachineHandlers(api: api).create(definition, guest, read, request)
     }
 }
 
@@ -66,7 +79,6 @@ extension CreateMachineRequest {
         let given: [(String, Bool)] = [
             ("memoryMiB", memoryMiB != nil), ("virtualCPUs", virtualCPUs != nil), ("template", template != nil),
             ("repository", repository != nil), ("disks", disks != nil), ("cd", cd != nil), ("networks", networks != nil),
-            ("firstBoot", firstBoot != nil),
         ]
         return given.filter(\.1).map(\.0)
     }
@@ -83,7 +95,6 @@ private struct DraftValues: Sendable {
     private let disks: [NewDisk]
     private let cd: String?
     private let networks: [String]?
-    private let boot: FirstBoot?
 
     init(_ wanted: CreateMachineRequest) throws(APIRefusal) {
         guard let given = wanted.name else {
@@ -112,15 +123,14 @@ private struct DraftValues: Sendable {
         self.disks = disks
         cd = wanted.cd
         networks = wanted.networks
-        boot = try wanted.firstBoot.map { (boot) throws(APIRefusal) in try FirstBoot(boot, machine: name) }
     }
 
-    func draft(in state: PoolView) throws(APIRefusal) -> MachineDraftHandlers.TemplatedDraft {
+    func draft(for caller: Caller, in state: PoolView) throws(APIRefusal) -> MachineDraftHandlers.TemplatedDraft {
         let original = try template.map { (name) throws(APIRefusal) in
             try MachineReading.parse(try state.template(atPath: name).configuration)
         }
         let base = original?.settings
-        var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: state.commonBridge)
+        var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: nil)
         if let memory {
             let hasOwnMaximum = settings.maximumMemoryMebibytes > settings.memoryMebibytes
             settings.memoryMebibytes = memory.count
@@ -131,7 +141,16 @@ private struct DraftValues: Sendable {
             settings.virtualCPUs = virtualCPUs
             settings.maximumVirtualCPUs = hasOwnMaximum ? max(settings.maximumVirtualCPUs, virtualCPUs) : virtualCPUs
         }
-        if let networks { settings.interfaces = networks.map { .init(bridge: $0) } }
+        var notes: [String] = []
+        if let networks {
+            settings.interfaces = try settings.interfaces.moved(to: networks)
+        } else if base != nil {
+            notes = try NetworkChoice(for: group, by: caller, state).adapt(&settings.interfaces)
+        } else if let network = try NetworkChoice(for: group, by: caller, state).usual() {
+            settings.interfaces = [InterfaceConfiguration(bridge: network)]
+        } else {
+            notes = ["The machine has no network interface, because there is no network that it may use. Ask an administrator for one."]
+        }
         var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
         // The first sizes are for the disks of the template.
         let copies = base?.disks.count { !$0.isCDROM } ?? 0
@@ -139,8 +158,7 @@ private struct DraftValues: Sendable {
         try draft.copyDisks(as: .disk, sizes: sizes)
         try draft.addDisks(disks.dropFirst(sizes.count))
         if let cd { try draft.insert(cd: cd) }
-        if let boot { try draft.addFirstBoot(boot) }
-        return MachineDraftHandlers.TemplatedDraft(machine: draft, template: original)
+        return MachineDraftHandlers.TemplatedDraft(machine: draft, template: original, notes: notes)
     }
 }
 
@@ -174,24 +192,12 @@ extension DomainSettings {
     }
 }
 
-extension FirstBoot {
-    /// - Parameter machine: its name is that of the guest, if the request has no other.
-    fileprivate init(_ wanted: FirstBootRequest, machine: VirtualMachineName) throws(APIRefusal) {
-        // The name of a machine can have characters that a host name cannot have.
-        let plain = String(machine.text.map { $0 == "." || $0 == "_" ? "-" : $0 }.prefix(63))
-        if wanted.gateway != nil, wanted.address == nil { throw .surplusField("gateway", with: "`address`", remedy: "Add `address`.") }
-        self.init(
-            hostName: wanted.hostName ?? plain, keys: wanted.keys ?? [], address: wanted.address, gateway: wanted.gateway,
-            nameServers: wanted.nameServers ?? [])
-    }
-}
-
 extension PoolView {
     /// The bridge that most servers have; the first one by name if there are several. Nil if no server has reported one.
     var commonBridge: String? {
         var counts: [String: Int] = [:]
         for bridge in activeServers.flatMap({ $0.facts?.bridges ?? [] }) { counts[bridge.name, default: 0] += 1 }
-        return counts.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+        return counts.filter { !isNetworkOnly($0.key) }.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
     }
 
     /// The task that makes the new disks of a machine. Nil if they are complete.

@@ -14,6 +14,7 @@ extension DemoPool {
         for number in servers.indices.dropFirst() { try await addServer(number) }
         try await awaitServers()
         try await addStorage()
+        try await createNetworks()
         try await createTemplate()
         try await createVisitor()
         try await startMachines()
@@ -81,6 +82,19 @@ extension DemoPool {
             return repository.servers.count == self.servers.count ? true : nil
         }
         say("All servers see the repository main in \(folder)")
+    }
+
+    private func createNetworks() async throws {
+        var (shop, edge) = (CreateNetworkRequest(name: "shop", kind: "vlan"), CreateNetworkRequest(name: "edge", kind: "vlan"))
+        var settings = NetworkSettingsRequest()
+        (settings.ranges, settings.gateways, settings.everyone) = (["10.0.20.50-250/24"], ["10.0.20.1"], true)
+        (shop.bridge, shop.vlan, shop.settings, edge.bridge, edge.vlan) = ("xenbr0", 20, settings, "xenbr9", 120)
+        for request in [shop, edge] { _ = try await ask { try await $0.call(NetworkAPI.createNetwork, body: request) } }
+        _ = try await wait(for: "all servers to have the networks") {
+            let networks = try await self.ask { try await $0.readAll(NetworkAPI.listNetworks) }
+            return networks.elements.filter(\.isDefined).flatMap(\.servers).allSatisfy { $0.status == "ready" } ? true : nil
+        }
+        say("All servers have the networks shop (VLAN 20, with addresses from 10.0.20.50) and edge (VLAN 120)")
     }
 
     // MARK: Virtual machines

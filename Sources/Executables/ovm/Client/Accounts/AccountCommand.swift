@@ -24,7 +24,7 @@ struct AccountCommand: AsyncParsableCommand {
             """,
         subcommands: [
             List.self, Show.self, Create.self, AccountSetCommand.self, AccountPasswordCommand.self, AccountTokenCommand.self,
-            RotateToken.self, AccountLockCommand.self, AccountUnlockCommand.self, Revoke.self,
+            AccountKeyCommand.self, RotateToken.self, AccountLockCommand.self, AccountUnlockCommand.self, Revoke.self,
         ])
 
     struct List: AsyncParsableCommand {

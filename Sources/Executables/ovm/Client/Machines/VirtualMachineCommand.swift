@@ -18,7 +18,8 @@ struct VirtualMachineCommand: AsyncParsableCommand {
             VirtualMachineExplainCommand.self, VirtualMachineSetCommand.self, VirtualMachineEditCommand.self,
             VirtualMachineRenameCommand.self, VirtualMachineExportCommand.self,
             VirtualMachineLockCommand.self, VirtualMachineUnlockCommand.self, VirtualMachineDiskCommand.self,
-            VirtualMachineDriveCommand.self, VirtualMachineInterfaceCommand.self, VirtualMachineResetStatusCommand.self,
+            VirtualMachineDriveCommand.self, VirtualMachineInterfaceCommand.self, VirtualMachineFirewallCommand.self,
+            VirtualMachineCloudInitCommand.self, VirtualMachineResetStatusCommand.self,
             VirtualMachineConsoleCommand.self, VirtualMachineDisplayCommand.self, VirtualMachineTagCommand.self,
             VirtualMachineConfigurationCommand.self,
         ])

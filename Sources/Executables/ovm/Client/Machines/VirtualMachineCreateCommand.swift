@@ -13,9 +13,11 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
 
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
               ovm vm create web02 --template debian12 --disk 80G --ssh-key key.pub --start
-              ovm vm create web03 --template debian12 --ip 10.0.0.7/24 --gateway 10.0.0.1
+              ovm vm create web03 --template debian12 --network shop --start
 
-            Without --ip, a guest with cloud-init gets its IP address by DHCP.
+            Each interface gets an address from the range of its network. Without a range and without --ip, the guest uses DHCP. A machine \
+            from a template gets its address, its host name and your SSH keys through cloud-init. So does any machine with --ip or with an \
+            option such as --ssh-key.
 
             With -f, you supply your own vm.cfg, and the pool stores it unchanged. Only administrators may use settings that give access \
             to the server itself, such as a disk /dev/sda.
@@ -37,7 +39,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
-    @OptionGroup var boot: FirstBootArguments
+    @OptionGroup var guest: GuestArguments
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
     @Option(
@@ -60,8 +62,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
                 "\(name) looks like a file name. To create a virtual machine from this file, run `ovm vm create -f \(name)`.")
         }
         guard file == nil else {
-            guard parts.isEmpty && boot.isEmpty else {
-                throw ValidationError("--file cannot be combined with options such as --memory, --disk or --template.")
+            guard parts.isEmpty && guest.network.isEmpty else {
+                throw ValidationError("--file cannot be combined with options such as --memory, --disk, --network or --template.")
             }
             return
         }
@@ -74,11 +76,11 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     func run() async throws {
         let text = try file.map(ConfigurationFile.text)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let firstBoot = try boot.request()
             var request = CreateMachineRequest(
                 configuration: text, preferredServers: preferred.names, name: name, autostart: autostart.isOn,
-                startOrder: autostart.startOrder, startDelaySeconds: autostart.delaySeconds, group: group, firstBoot: firstBoot,
+                startOrder: autostart.startOrder, startDelaySeconds: autostart.delaySeconds, group: group,
                 start: start ? true : nil)
+            try guest.add(to: &request)
             request.protect = autostart.protect?.rawValue
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)
@@ -128,17 +130,12 @@ struct MachinePartsArguments: ParsableArguments {
     var cd: String?
     @Option(
         help: ArgumentHelp(
-            "The bridge for a network interface. Repeatable. Default: as in the template, or the bridge that most servers have.",
-            valueName: "bridge"))
-    var network: [String] = []
-    @Option(
-        help: ArgumentHelp(
             "The repository for the disks that this command creates (default: the pool chooses one with enough space).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
 
     var isEmpty: Bool {
-        template == nil && memory == nil && vcpus == nil && disk.isEmpty && cd == nil && network.isEmpty && repository == nil
+        template == nil && memory == nil && vcpus == nil && disk.isEmpty && cd == nil && repository == nil
     }
 
     func add(to request: inout CreateMachineRequest, _ client: PoolClient) async throws(ClientError) {
@@ -148,7 +145,6 @@ struct MachinePartsArguments: ParsableArguments {
         request.repository = repository
         request.disks = disk.isEmpty ? nil : disk.map(\.request)
         if let cd { request.cd = try await client.image(cd).name }
-        request.networks = network.isEmpty ? nil : network
     }
 }
 
@@ -160,14 +156,12 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
             original first. A clone of a running virtual machine boots as it would after a power cut.
 
-            The clone gets new MAC addresses. By default, it has the same host name and static IP address as the original. Change the host \
-            name and the IP address in the guest, or the two machines will conflict on the network.
-
-            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. Each of these options also sets the host \
-            name to the clone's name. If you use --dns or --ssh-key without --ip, the clone gets its IP address by DHCP.
+            The clone gets new MAC addresses, and its own addresses from the ranges of its networks. It gets a copy of the firewall and of \
+            the cloud-init settings, with its own host name. A guest without cloud-init keeps the host name and any fixed address of the \
+            original, so change them in the guest.
 
               ovm vm clone web01 web03
-              ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start
+              ovm vm clone web01 web03 --network test --start
             """)
 
     @OptionGroup var options: ClientOptions
@@ -175,16 +169,16 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
     @OptionGroup var wait: WaitOption
     @Argument(help: "The virtual machine to copy.", completion: .machineNames) var original: String
     @Argument(help: "The name of the clone.") var name: String
-    @OptionGroup var boot: FirstBootArguments
+    @OptionGroup var guest: GuestArguments
     @OptionGroup var place: VolumePlaceArguments
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let firstBoot = try boot.request()
-            let request = CloneMachineRequest(
-                name: name, repository: place.repository, firstBoot: firstBoot, start: start ? true : nil, group: place.group)
+            var request = CloneMachineRequest(
+                name: name, repository: place.repository, start: start ? true : nil, group: place.group)
+            try guest.add(to: &request)
             let made = try await client.cloneMachine(original, request)
             try await NewMachine(made: made, isStarting: start, isAwaited: !wait.noWait).show(client, console)
         }
@@ -205,23 +199,26 @@ struct NewMachine {
     /// Waits for the disks, and for the start, and prints the virtual machine.
     func show(_ client: PoolClient, _ console: Console) async throws {
         let name = made.machine.name
+        Console.warn((made.notes ?? []) + (made.machine.notes ?? []))
+        let arrival = NetworkText.arrival(of: made.machine)
         guard isAwaited else {
-            return try console.confirm(made, "\(name) was created." + (made.task.map { " Task \($0) is creating its disks." } ?? ""))
+            return try console.confirm(
+                made, "\(name) was created." + (made.task.map { " Task \($0) is creating its disks." } ?? "") + arrival)
         }
         var result = made
         if let task = made.task {
             _ = try await client.finish(task)
-            result = MachineCreatedDocument(machine: try await client.machine(name), warnings: made.warnings)
+            (result.machine, result.task) = (try await client.machine(name), nil)
         }
         guard isStarting else {
-            try console.confirm(result, "\(name) was created.")
+            try console.confirm(result, "\(name) was created." + arrival)
             if console.answers.isForPeople { await warnIfStartFails(client) }
             return
         }
         let machine = try await started(client)
         let screen = hasCD && machine.status == "Running" ? " `ovm vm vnc \(name)` shows its screen." : ""
-        try console.confirm(
-            MachineCreatedDocument(machine: machine, warnings: made.warnings), MachineText.sentence(of: machine) + screen)
+        result.machine = machine
+        try console.confirm(result, MachineText.sentence(of: machine) + screen + (machine.status == "Error" ? "" : arrival))
         guard machine.status != "Error" else { throw ExitCode(1) }
     }
 

@@ -177,23 +177,25 @@ struct DriveOption: ParsableArguments {
 /// `ovm vm nic`
 struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "nic", abstract: "Attach and detach network interfaces.",
+        commandName: "nic", abstract: "Attach, change and detach network interfaces.",
         discussion: """
-              ovm vm nic attach web01 'bridge=xenbr0'
+              ovm vm nic attach web01 shop
+              ovm vm nic set web01 0 --ip 10.0.20.60
               ovm vm nic detach web01 00:16:3e:2a:4c:8d
             """,
-        subcommands: [Attach.self, Detach.self])
+        subcommands: [Attach.self, InterfaceSetCommand.self, Detach.self])
 
     struct Attach: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a network interface to a virtual machine.",
             discussion: """
-                You can attach an interface while the virtual machine runs. The bridge must exist on the virtual machine's server. If you \
+                You can attach an interface while the virtual machine runs. The network must be ready on the machine's server. If you \
                 set rate=, the server must also have that much bandwidth free.
 
-                If you omit mac=, the pool assigns a permanent MAC address.
+                If you omit mac=, the pool assigns a permanent MAC address. The interface gets an IP address from the range of its \
+                network. cloud-init sets that address at the next boot.
 
-                  ovm vm nic attach web01 'bridge=xenbr0'
+                  ovm vm nic attach web01 shop
                   ovm vm nic attach web01 'mac=00:16:3e:01:02:03,bridge=xenbr1,rate=100Mb/s'
                 """)
 
@@ -201,18 +203,28 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
-        @Argument(help: ArgumentHelp("The interface, in the syntax of the vm.cfg.", valueName: "key=value,..")) var interface: String
+        @Argument(
+            help: ArgumentHelp("A network's name, or the interface in the syntax of the vm.cfg.", valueName: "network"),
+            completion: .networkNames)
+        var interface: String
+        @OptionGroup var address: AddressArguments
+        @Flag(help: "Let the guest use any address, answer DHCP and advertise a router (administrators only).")
+        var trusted = false
 
         func validate() throws {
-            let wrong = interface.split(separator: ",").first { !$0.contains("=") }
-            if let wrong { throw ValidationError("'\(wrong)' is not KEY=VALUE. For a bridge, write 'bridge=\(wrong)'.") }
+            let parts = interface.split(separator: ",")
+            guard parts.count > 1, let wrong = parts.first(where: { !$0.contains("=") }) else { return }
+            throw ValidationError("'\(wrong)' is not KEY=VALUE. For a network, write 'bridge=\(wrong)'.")
         }
 
         func run() async throws {
-            let (name, interface) = (name, interface)
+            let (name, interface) = (name, interface.contains("=") || interface.isEmpty ? interface : "bridge=\(interface)")
+            var wanted = address.request ?? InterfaceSettingsRequest()
+            wanted.trusted = trusted
+            let settings = trusted || !address.ip.isEmpty ? wanted : nil
             try await DeviceChangeRun(options, reason, wait).run("The interface was attached to \(name).", showing: .interfaces) {
                 client throws(ClientError) in
-                try await client.attachInterface(interface, to: name)
+                try await client.attachInterface(interface, to: name, settings: settings)
             }
         }
     }

@@ -13,6 +13,7 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
               ovm vm ls
               ovm vm ls -o wide
               ovm vm ls 'web*' --tag team=night --status Running --server alpha
+              ovm vm ls --address 10.0.20.50
               ovm vm ls --watch
             """)
 
@@ -26,11 +27,13 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     var status: String?
     @Option(help: ArgumentHelp("Only virtual machines on this server.", valueName: "server"), completion: .serverNames)
     var server: String?
+    @Option(help: ArgumentHelp("Only virtual machines with this IP address or MAC address.", valueName: "address"))
+    var address: String?
 
     func run() async throws {
         let (pattern, tag, status, server) = (pattern, tag, status, server)
         try await ClientSession.look(options, watch) { client, console in
-            let list = try await client.machines(name: pattern, tag: tag, status: status, server: server)
+            let list = try await client.machines(name: pattern, tag: tag, status: status, server: server, address: address)
             try console.show(list) { MachineText.table(of: list.elements) }
         }
     }

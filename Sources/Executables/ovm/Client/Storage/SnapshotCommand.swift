@@ -165,7 +165,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         @OptionGroup var wait: WaitOption
         @OptionGroup var target: Target
         @Argument(help: "The name of the clone.") var name: String
-        @OptionGroup var boot: FirstBootArguments
+        @OptionGroup var guest: GuestArguments
         @OptionGroup var place: VolumePlaceArguments
         @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
         var start = false
@@ -173,8 +173,9 @@ struct SnapshotCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var request = CloneMachineRequest(
-                    name: name, repository: place.repository, firstBoot: try boot.request(), start: start ? true : nil, group: place.group)
+                    name: name, repository: place.repository, start: start ? true : nil, group: place.group)
                 request.snapshot = target.snapshot
+                try guest.add(to: &request)
                 try await client.noteMissingDisks(of: target)
                 let made = try await client.cloneMachine(target.machine, request)
                 try await NewMachine(made: made, isStarting: start, isAwaited: !wait.noWait).show(client, console)

@@ -1,0 +1,104 @@
+package import NetworkPorts
+package import PoolModel
+import Synchronization
+import SystemBasics
+
+/// The networks of a server, made of Linux bridges, VLAN and VXLAN devices, and nftables.
+package final class LinuxNetworks: NetworkPort {
+    /// No path may contain a single quote.
+    package struct Paths: Sendable {
+        /// /run forbids programs.
+        package var script = "/var/lib/xen/ovm-vif"
+        package var rules = "/run/xen/ovm-ports"
+        package var bridgeScript = "/etc/xen/scripts/vif-bridge"
+        /// The folders with `ip`, `nft` and the programs of xenstore.
+        package var programs = ["/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin"]
+
+        package init() {}
+    }
+
+    private let paths: Paths
+    private let enterThread: @Sendable () -> Void
+    // Each duty has its own lock, so the start of a machine waits neither for DNS nor for xenstore.
+    private let resolver: Mutex<PeerResolver>
+    private let filters: Mutex<PortFilters>
+    private let observer: Mutex<PortObserver>
+
+    /// - Parameters:
+    ///   - grace: how long a stored filter stays although no list has it.
+    ///   - readingPause: the time between two readings of the addresses and counters of the ports.
+    ///   - enterThread: runs first on each thread. A test enters its network namespace there.
+    package init(
+        paths: Paths = Paths(), grace: Duration = .seconds(600), readingPause: Duration = .seconds(5),
+        enterThread: @escaping @Sendable () -> Void = {}
+    ) {
+        self.paths = paths
+        self.enterThread = enterThread
+        resolver = Mutex(PeerResolver(programs: Programs(folders: paths.programs)))
+        filters = Mutex(PortFilters(paths: paths, grace: grace))
+        observer = Mutex(PortObserver(programs: Programs(folders: paths.programs), pause: readingPause))
+    }
+
+    package var script: String? { paths.script }
+    private var programs: Programs { Programs(folders: paths.programs) }
+
+    package func keep(_ plan: NetworkPlan) async -> [NetworkState] {
+        do {
+            return try await onThread { () throws(NetworkError) in
+                try self.resolver.withLock { (resolver) throws(NetworkError) in
+                    var devices = try NetworkDevices(programs: self.programs)
+                    return try devices.keep(plan, resolver: &resolver)
+                }
+            }
+        } catch { return plan.networks.map { _ in .failed(cause: error.message) } }
+    }
+
+    package func prepare(_ ports: [PortFilter]) async throws(NetworkError) {
+        guard !ports.isEmpty else { return }
+        try await onThread { () throws(NetworkError) in
+            try self.filters.withLock { (filters) throws(NetworkError) in try filters.prepare(ports) }
+        }
+    }
+
+    package func watch(_ ports: [PortFilter]) async throws(NetworkError) -> PortSurvey {
+        try await onThread { () throws(NetworkError) in
+            try self.observer.withLock { (observer) throws(NetworkError) in
+                let links = try LinkReader().links()
+                let unhooked = ports.isEmpty ? [:] : observer.findUnhooked(in: links)
+                let found = try self.filters.withLock { (filters) throws(NetworkError) in
+                    try filters.watch(ports, links: links, unhooked: unhooked)
+                }
+                let listed = Set(ports.map(\.address))
+                var survey = PortSurvey()
+                survey.ports = try observer.observe(found.ports.filter { listed.contains($0.port.address) })
+                survey.restored = found.restored
+                return survey
+            }
+        }
+    }
+
+    package func announce(_ ports: [PortFilter]) async {
+        // After a failure, the switches learn the new place from the guest's next frame.
+        do { try await onThread { () throws(NetworkError) in try Broadcasts(programs: self.programs).announce(ports) } } catch {}
+    }
+
+    package func send(_ probe: NetworkProbe, in network: Network) async throws(NetworkError) {
+        try await onThread { () throws(NetworkError) in try Broadcasts(programs: self.programs).send(probe, in: network) }
+    }
+
+    package func heard(_ addresses: [UInt64], in network: Network) async throws(NetworkError) -> [UInt64] {
+        try await onThread { () throws(NetworkError) in try Broadcasts(programs: self.programs).heard(addresses, in: network) }
+    }
+
+    private func onThread<Value: Sendable>(_ work: @escaping @Sendable () throws(NetworkError) -> Value) async throws(NetworkError) -> Value
+    {
+        let result: Result<Value, NetworkError> = await withCheckedContinuation { continuation in
+            let isStarted = SystemThread.start(name: "ovm-networks") {
+                self.enterThread()
+                continuation.resume(returning: Result(catching: work))
+            }
+            if !isStarted { continuation.resume(returning: .failure(NetworkError("The agent cannot start a thread. Free some memory."))) }
+        }
+        return try result.get()
+    }
+}

@@ -1,0 +1,60 @@
+import Glibc
+import NetworkPorts
+
+/// The hotplug script of filtered interfaces. libxl runs it for the vif (`online`, `offline`) and for the tap of an emulated card (`add`,
+/// `remove`).
+struct PortHook {
+    let paths: LinuxNetworks.Paths
+
+    /// Writes the script, unless it is there.
+    func install() throws(NetworkError) {
+        if access(paths.script, X_OK) != 0 || WholeFile.read(paths.script) != text {
+            try WholeFile.write(text, to: paths.script, mode: 0o700)
+        }
+    }
+
+    private var text: String {
+        #"""
+        #!/bin/bash
+        # Written by the ovm agent: see DESIGN.md of HostNetworks.
+        export PATH='\#(paths.programs.joined(separator: ":"))'
+        xen='\#(paths.bridgeScript)'
+
+        fail() {
+          xenstore-write "$XENBUS_PATH/hotplug-error" "${1:0:1000}" "$XENBUS_PATH/hotplug-status" error
+          exit 1
+        }
+        # libxl sets both variables in both calls.
+        case $1 in
+          online | offline) port=$vif ;;
+          add | remove) port=$INTERFACE ;;
+        esac
+        [[ $port =~ ^vif[0-9]+\.[0-9]+(-emu)?$ ]] || fail "The port '$port' cannot have a filter. Report this as a bug in ovm."
+        table="netdev \#(PortRules.prefix)$port"
+        deletion="table $table"$'\n'"delete table $table"
+
+        if [[ $1 == offline || $1 == remove ]]; then
+          # The port leaves the bridge before it loses its filter. The agent deletes a table that stays behind.
+          "$xen" "$@"
+          status=$?
+          ip link set dev "$port" down 2>/dev/null
+          nft -f - <<<"$deletion"
+          exit $status
+        fi
+
+        # The guest cannot write to the folder of the backend.
+        mac=$(xenstore-read "$XENBUS_PATH/mac") && bridge=$(xenstore-read "$XENBUS_PATH/bridge") && mac=${mac,,} \
+          && [[ $mac =~ ^([0-9a-f]{2}:){5}[0-9a-f]{2}$ ]] || fail "xenstore has no MAC address or no bridge for $port. Retry."
+        file='\#(paths.rules)'/$mac.nft
+        [ -s "$file" ] && rules=$(<"$file") || fail "The interface $mac has no filter on this server. Start its virtual machine with ovm."
+        [ "${rules%%$'\n'*}" = "# bridge $bridge" ] \
+          || fail "The filter of the interface $mac is not for the bridge $bridge. Start its virtual machine with ovm."
+        # The agent ignores a port that is down. Xen's script sets it up in its last step.
+        words=$(ip link set dev "$port" down alias "ovm $mac $bridge" 2>&1) \
+          && words=$(nft -f - 2>&1 <<<"$deletion"$'\n'"${rules//\#(PortRules.port)/$port}") \
+          || fail "The filter of $port cannot be loaded (${words%%$'\n'*}). Install nftables, and use Linux 5.16 or later."
+        exec "$xen" "$@"
+
+        """#
+    }
+}

@@ -1,0 +1,166 @@
+/// The values of an interface that the pool keeps beside the vm.cfg. They stay with its MAC address as long as it stays in its network.
+package struct InterfaceSettings: Hashable, Sendable {
+    /// At most one for each IP version, IPv4 first. No other interface of the network has one of them here.
+    package var addresses: [StaticAddress] = []
+    /// Further addresses that the guest may use, for example for a failover between two machines. cloud-init does not set them.
+    package var sharedAddresses: [IPAddress] = []
+    /// Whether the guest may use any address, answer DHCP and advertise a router.
+    package var isTrusted = false
+
+    package init(addresses: [StaticAddress] = [], sharedAddresses: [IPAddress] = [], isTrusted: Bool = false) {
+        self.addresses = addresses
+        self.sharedAddresses = sharedAddresses
+        self.isTrusted = isTrusted
+    }
+
+    package var allAddresses: [IPAddress] { addresses.map(\.address) + sharedAddresses }
+    package func address(of version: IPAddress.Version) -> StaticAddress? { addresses.first { $0.address.version == version } }
+}
+
+/// A change of the settings of one interface. Nil keeps a value.
+package struct InterfaceChange: Hashable, Sendable {
+    /// The MAC address of the interface.
+    package let address: UInt64
+    /// Each one replaces the address of its IP version. With an empty list, the interface has one address from each range of its network,
+    /// and no other.
+    package var addresses: [StaticAddress]?
+    package var sharedAddresses = ListChange<IPAddress>()
+    package var isTrusted: Bool?
+
+    package init(of address: UInt64) { self.address = address }
+}
+
+/// The settings that a guest reads with cloud-init. Its addresses are those of its interfaces.
+package struct CloudInit: Hashable, Sendable {
+    /// 1 to 63 letters, digits and hyphens.
+    package var hostName: String
+    /// The account in the guest that gets the keys.
+    package var user = CloudInit.defaultUser
+    /// Public SSH keys, at most 32 of 16 KiB in all.
+    package var keys: [String] = []
+    /// They replace the name servers of the networks.
+    package var nameServers: [IPAddress] = []
+    /// A secret of at most 64 KiB. No answer and no event has it.
+    package var userData: [UInt8] = []
+
+    /// The name of the seed image among the disks of the guest. The vm.cfg does not have it.
+    package static let device = "xvdz"
+    /// Each image has another default account, and the pool could not name it in the `ssh` command.
+    package static let defaultUser = "ovm"
+
+    /// The default settings of a machine with this name.
+    package init(for machine: VirtualMachineName) {
+        // The name of a machine can have characters that a host name cannot have.
+        var name = machine.text.map { $0 == "." || $0 == "_" ? "-" : $0 }.prefix(63)
+        while name.last == "-" { name.removeLast() }
+        hostName = String(name)
+    }
+
+    package init(hostName: String) { self.hostName = hostName }
+
+    /// Whether anybody could log in with these settings alone.
+    package var hasLogin: Bool { !keys.isEmpty || !userData.isEmpty }
+
+    package func changed(by change: CloudInitChange) -> CloudInit {
+        var changed = self
+        (changed.hostName, changed.user, changed.keys) = (change.hostName ?? hostName, change.user ?? user, change.keys ?? keys)
+        (changed.nameServers, changed.userData) = (change.nameServers ?? nameServers, change.userData ?? userData)
+        return changed
+    }
+
+    /// The first invalid value. Nil if there is none.
+    package var fault: Message? {
+        guard NameRule.accepts(hostName, longest: 63), !hostName.contains(where: { $0 == "." || $0 == "_" }), hostName.last != "-" else {
+            return .hostNameInvalid
+        }
+        guard NameRule.accepts(user, longest: 32), user.first?.isNumber == false, !user.contains(where: \.isUppercase), user != "root"
+        else { return .guestUserInvalid }
+        guard userData.count <= NetworkLimits.userDataBytes else { return .userDataTooLong(limit: NetworkLimits.userDataBytes) }
+        return Self.fault(ofKeys: keys) ?? Self.fault(ofNameServers: nameServers)
+    }
+
+    package static func fault(ofNameServers servers: [IPAddress]) -> Message? {
+        guard servers.count > PoolLimits.nameServers else {
+            return servers.first { !$0.isUnicast }.map { .addressNotUnicast(address: $0) }
+        }
+        return .tooManyNameServers(count: servers.count, limit: PoolLimits.nameServers)
+    }
+
+    package static func fault(ofKeys keys: [String]) -> Message? {
+        let isSmall = keys.count <= PoolLimits.firstBootKeys && keys.reduce(0) { $0 + $1.utf8.count } <= PoolLimits.firstBootKeyBytes
+        guard !isSmall || !keys.allSatisfy(isPublicKey) else { return nil }
+        return .firstBootKeysInvalid(limit: PoolLimits.firstBootKeys, bytes: PoolLimits.firstBootKeyBytes)
+    }
+
+    /// Whether a line has the type and the text of a public SSH key. Options can precede them, as in `authorized_keys`.
+    package static func isPublicKey(_ line: String) -> Bool {
+        let words = line.split(separator: " ")
+        guard line.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }),
+            let type = words.firstIndex(where: { word in ["ssh-", "ecdsa-", "sk-"].contains { word.hasPrefix($0) } })
+        else { return false }
+        // The text of every key begins with the length of its type.
+        return words.indices.contains(type + 1) && words[type + 1].hasPrefix("AAAA")
+    }
+}
+
+/// A change of cloud-init settings. Nil keeps a value.
+package struct CloudInitChange: Hashable, Sendable {
+    package var hostName: String?
+    package var user: String?
+    package var keys: [String]?
+    package var nameServers: [IPAddress]?
+    package var userData: [UInt8]?
+
+    package init() {}
+}
+
+/// A request about the network settings of a guest. None of them changes the vm.cfg.
+package enum GuestRequest: Hashable, Sendable {
+    /// The filter follows within seconds. cloud-init sets a new address at the next boot.
+    case changeInterface(InterfaceChange)
+    case changeFirewall(ListChange<FirewallRule>)
+    /// Nil removes the settings. Only a machine that is off can get or lose them, because the seed image is one of its disks.
+    case changeCloudInit(CloudInitChange?)
+}
+
+extension VirtualMachine {
+    /// The size of its texts, which all count in `PoolLimits.allConfigurationBytes`.
+    package var textBytes: Int {
+        configuration.utf8.count + (cloudInit.map { $0.keys.reduce($0.userData.count) { $0 + $1.utf8.count } } ?? 0)
+    }
+
+    /// What the machine's server has reported about an interface. A server reports only what differs from the usual.
+    package func port(_ address: UInt64) -> PortObservation {
+        ports.first { $0.address == address } ?? PortObservation(address: address, isFiltered: true)
+    }
+}
+
+/// An address that an interface of a network has, or had.
+package struct HeldAddress: Hashable, Sendable {
+    /// The `bridge` of the interface.
+    package let network: String
+    package let address: IPAddress
+
+    package init(_ address: IPAddress, in network: String) {
+        self.network = network
+        self.address = address
+    }
+}
+
+extension MachineRequirements {
+    package var heldAddresses: [HeldAddress] {
+        interfaces.flatMap { interface in interface.settings.allAddresses.map { HeldAddress($0, in: interface.bridge) } }
+    }
+}
+
+extension Server {
+    /// The host of the peer address: an IP address without brackets, or a name.
+    package var peerHost: String { Self.host(of: peerAddress) }
+
+    /// The addresses of the server that the pool knows. A host name tells it none.
+    package var knownAddresses: [IPAddress] { [peerAddress, apiAddress].compactMap { IPAddress(Self.host(of: $0)) } }
+
+    private static func host(of address: String) -> String {
+        address[..<(address.lastIndex(of: ":") ?? address.endIndex)].filter { $0 != "[" && $0 != "]" }
+    }
+}

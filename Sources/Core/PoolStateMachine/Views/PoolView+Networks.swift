@@ -1,0 +1,40 @@
+package import PoolModel
+
+extension PoolView {
+    /// The defined networks that the reader's groups may use, by name. They name no other group.
+    package var networks: [Network] { state.networks.all.compactMap(shown).sorted { $0.name < $1.name } }
+
+    /// The network of an interface with this `bridge`. Nil if it has no record, or if the reader does not see it.
+    package func network(_ bridge: String) -> Network? { state.networks[bridge].flatMap(shown) }
+
+    /// The network of an interface of a machine that the reader sees. Its rules and its gateway belong to the machine too.
+    package func network(of interface: InterfaceRequirement) -> Network? {
+        let ofVLAN = interface.vlan.flatMap { state.networks.network(withVLAN: $0, on: interface.bridge) }
+        var network = ofVLAN ?? state.networks[interface.bridge]
+        network?.groups = []
+        return network
+    }
+
+    /// Whether a name in the facts of a server is that of a network, and not that of the server's own bridge.
+    package func isNetworkOnly(_ name: String) -> Bool { state.networks[name].map { $0.device != name } == true }
+
+    /// The number of addresses that interfaces have in a range.
+    package func usedAddresses(of range: AddressRange, in network: Network) -> Int {
+        state.machines.addresses.count(in: range, of: network.names)
+    }
+
+    /// Whether an interface of any machine has this address. A refusal would tell the reader the same.
+    package func isTaken(_ address: IPAddress, in bridge: String) -> Bool {
+        !state.machines.addresses.machines(with: address, in: state.networks[bridge]?.names ?? [bridge]).isEmpty
+    }
+
+    private func shown(_ network: Network) -> Network? {
+        var shown = network
+        switch visibility {
+        case .everything: return network
+        case .nothing: return nil
+        case .some(_, let groups): shown.groups = network.groups.filter(groups.contains)
+        }
+        return shown.isForEveryone || !shown.groups.isEmpty ? shown : nil
+    }
+}

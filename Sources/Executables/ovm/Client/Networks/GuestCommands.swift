@@ -1,0 +1,247 @@
+import APIClient
+import APIDocuments
+import ArgumentParser
+
+/// `ovm vm nic set`
+struct InterfaceSetCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set", abstract: "Change the addresses of a network interface, or trust it.",
+        discussion: """
+            A guest can send only from the addresses of its interface. A running guest loses a former address within seconds. cloud-init \
+            sets the new one at the next boot.
+
+            `--ip auto` takes an address from each range of the network. Without a range, the guest then uses DHCP. --also-ip allows a \
+            further address, which two machines can share for a failover. --trusted is for routers and DHCP servers.
+
+              ovm vm nic set web01 0 --ip 10.0.20.60
+              ovm vm nic set web01 0 --also-ip 10.0.20.99
+              ovm vm nic set router 1 --trusted
+            """)
+
+    @OptionGroup var options: ClientOptions
+    @OptionGroup var reason: ReasonOption
+    @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
+    @Argument(help: ArgumentHelp("The MAC address, or the number of the interface, counted from 0.", valueName: "mac-or-index"))
+    var interface: String
+    @Option(help: ArgumentHelp("The new address, one for each IP version, or `auto`.", valueName: "address[/prefix]"))
+    var ip: [NameListArgument] = []
+    @Option(help: ArgumentHelp("The router for --ip.", valueName: "address")) var gateway: [NameListArgument] = []
+    @Option(help: ArgumentHelp("Allow a further address. Repeatable.", valueName: "address")) var alsoIp: [NameListArgument] = []
+    @Option(help: ArgumentHelp("Remove an address of --also-ip. Repeatable.", valueName: "address")) var removeIp: [NameListArgument] = []
+    @Flag(inversion: .prefixedNo, help: "Let the guest use any address, answer DHCP and advertise a router (administrators only).")
+    var trusted: Bool?
+
+    func validate() throws {
+        guard !ip.isEmpty || gateway.isEmpty else { throw ValidationError("--gateway needs --ip. You can repeat the present address.") }
+        guard !ip.isEmpty || !alsoIp.isEmpty || !removeIp.isEmpty || trusted != nil else {
+            throw ValidationError("Nothing to change. Add --ip, --also-ip, --remove-ip, --trusted or --no-trusted.")
+        }
+    }
+
+    func run() async throws {
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
+            var request = ChangeInterfaceRequest()
+            (request.addresses, request.gateways, request.trusted) = (ip.values(none: "auto"), gateway.names, trusted)
+            (request.addSharedAddresses, request.removeSharedAddresses) = (alsoIp.names, removeIp.names)
+            let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
+            try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
+            guard !ip.isEmpty, machine.server != nil else { return }
+            let advice = machine.cloudInit == nil ? "Set it in the guest now." : "The guest sets it after `ovm vm reboot \(name)`."
+            Console.warn(["\(name) runs, and must use this address from now on. \(advice)"])
+        }
+    }
+}
+
+/// `ovm vm firewall`
+struct VirtualMachineFirewallCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "firewall", abstract: "Show or change the open ports of a virtual machine.",
+        discussion: """
+            \(FirewallArguments.explanation)
+
+              ovm vm firewall web01
+              ovm vm firewall web01 --allow tcp:443 --allow tcp:22:10.0.0.0/8
+              ovm vm firewall web01 --remove tcp:443
+            """)
+
+    @OptionGroup var options: ClientOptions
+    @OptionGroup var reason: ReasonOption
+    @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
+    @OptionGroup var rules: FirewallArguments
+
+    func run() async throws {
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
+            let machine =
+                if let request = rules.request { try await client.call(NetworkAPI.changeFirewall, name, body: request) } else {
+                    try await client.machine(name)
+                }
+            try console.confirm(machine, NetworkText.firewall(of: machine).map(TextTable.printable).joined(separator: "\n"))
+            let open = (machine.interfaces ?? []).filter { $0.filter == "unprotected" }
+            Console.warn(open.map { "The interface \($0.mac) has no filter, so no rule applies to it. `ovm vm show \(name)` says why." })
+        }
+    }
+}
+
+/// `ovm vm cloud-init`
+struct VirtualMachineCloudInitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "cloud-init", abstract: "Show and change the settings that a guest reads with cloud-init.",
+        discussion: """
+            The guest also gets the addresses of its interfaces in this way. Change them with `ovm vm nic set`.
+
+              ovm vm cloud-init show web01
+              ovm vm cloud-init set web01 --ssh-key ~/.ssh/id_ed25519.pub
+            """,
+        subcommands: [Show.self, Change.self, Remove.self])
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show the cloud-init settings, without the user data.",
+            discussion: "  ovm vm cloud-init show web01")
+
+        @OptionGroup var options: ReadingOptions
+        @OptionGroup var watch: WatchOption
+        @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
+
+        func run() async throws {
+            try await ClientSession.look(options, watch) { client, console in
+                guard let settings = try await client.machine(name).cloudInit else {
+                    Console.complain("\(name) has no cloud-init settings. Add them with `ovm vm cloud-init set \(name) --ssh-key FILE`.")
+                    throw ExitCode(1)
+                }
+                try console.show(settings) { NetworkText.properties(of: settings) }
+            }
+        }
+    }
+
+    struct Change: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Change the cloud-init settings, or give them to a machine that has none.",
+            discussion: """
+                Each option replaces its former value. The guest reads the settings after its next start or reboot. A machine that has no \
+                settings yet must be off.
+
+                  ovm vm cloud-init set web01 --ssh-key anna.pub --ssh-key ben.pub
+                  ovm vm cloud-init set web01 --user-data setup.yaml
+                """)
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
+        @OptionGroup var settings: CloudInitArguments
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let machine = try await client.call(NetworkAPI.changeCloudInit, name, body: try settings.request())
+                let moment = machine.server == nil ? "at its next start" : "after `ovm vm reboot \(name)`"
+                try console.confirm(machine, "The cloud-init settings of \(name) are stored. The guest reads them \(moment).")
+                Console.warn(machine.notes)
+            }
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "rm", abstract: "Remove the cloud-init settings of a machine that is off.",
+            discussion: """
+                The guest keeps what cloud-init has set before, and gets no more changes.
+
+                  ovm vm cloud-init rm web01
+                """, aliases: ["delete"])
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                try console.confirm(try await client.call(NetworkAPI.removeCloudInit, name), "\(name) has no cloud-init settings now.")
+            }
+        }
+    }
+}
+
+/// `ovm account ssh-key`
+struct AccountKeyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ssh-key", abstract: "Manage the public SSH keys that your new machines get by default.",
+        discussion: """
+            A machine gets a copy of the keys when it is created. To change the keys of an existing machine, use `ovm vm cloud-init set`.
+
+              ovm account ssh-key add ~/.ssh/id_ed25519.pub
+              ovm account ssh-key ls
+            """,
+        subcommands: [List.self, Add.self, Remove.self])
+
+    struct Owner: ParsableArguments {
+        @Option(help: ArgumentHelp("The account (default: your own account).", valueName: "name"), completion: .accountNames)
+        var account: String?
+
+        func name(_ client: PoolClient) async throws -> String { if let account { account } else { try await client.ownAccount().name } }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "ls", abstract: "List the public SSH keys of an account.", discussion: "  ovm account ssh-key ls --account anna")
+
+        @OptionGroup var options: ReadingOptions
+        @OptionGroup var watch: WatchOption
+        @OptionGroup var owner: Owner
+
+        func run() async throws {
+            try await ClientSession.look(options, watch) { client, console in
+                let keys = try await client.call(NetworkAPI.showAccountKeys, try await owner.name(client))
+                try console.show(keys) { NetworkText.table(of: keys) }
+            }
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "add", abstract: "Add public SSH keys to an account.",
+            discussion: "  ovm account ssh-key add ~/.ssh/id_ed25519.pub")
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @OptionGroup var owner: Owner
+        @Argument(help: "Files with public SSH keys.", completion: .file(extensions: ["pub"])) var files: [String]
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                var request = ChangeKeysRequest()
+                request.add = try CloudInitArguments.keys(in: files)
+                try await AccountKeyCommand.send(request, for: try await owner.name(client), client, console)
+            }
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "rm", abstract: "Remove a public SSH key from an account. Existing machines keep it.",
+            discussion: "  ovm account ssh-key rm 2", aliases: ["delete"])
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @OptionGroup var owner: Owner
+        @Argument(help: "The key's number from `ovm account ssh-key ls`.") var number: Int
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let name = try await owner.name(client)
+                let keys = try await client.call(NetworkAPI.showAccountKeys, name).keys
+                guard number > 0, number <= keys.count else {
+                    Console.complain("Account \(name) has no key \(number). `ovm account ssh-key ls --account \(name)` lists its keys.")
+                    throw ExitCode(1)
+                }
+                var request = ChangeKeysRequest()
+                request.remove = [keys[number - 1]]
+                try await AccountKeyCommand.send(request, for: name, client, console)
+            }
+        }
+    }
+
+    private static func send(_ request: ChangeKeysRequest, for name: String, _ client: PoolClient, _ console: Console) async throws {
+        let keys = try await client.call(NetworkAPI.changeAccountKeys, name, body: request)
+        try console.confirm(keys, "Account \(name) has \(QuantityText.count(keys.keys.count, "SSH key")) now.")
+    }
+}

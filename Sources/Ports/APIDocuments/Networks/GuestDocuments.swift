@@ -1,0 +1,163 @@
+package import PoolModel
+
+package struct InterfaceSettingsRequest: APIObject {
+    package var addresses: [String]?
+    package var gateways: [String]?
+    package var sharedAddresses: [String]?
+    package var trusted: Bool?
+
+    package static let schema = SchemaNotes(
+        "InterfaceSettings",
+        "The addresses of a new interface. It gets one from each range of its network, unless one is chosen here.",
+        [
+            Field(
+                "addresses", .networkAddress, count: 0...2,
+                "One for each IP version. An address outside the ranges of the network needs its prefix length."),
+            Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses (default: that of the network's range)."),
+            Field(
+                "sharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
+                "Further addresses that the guest may use. Other machines of its group may have them too."),
+            Field("trusted", "Whether the guest may use any address, answer DHCP and advertise a router. Only administrators may set it."),
+        ])
+
+    package init() {}
+}
+
+package struct ChangeInterfaceRequest: APIObject {
+    package var addresses: [String]?
+    package var gateways: [String]?
+    package var addSharedAddresses: [String]?
+    package var removeSharedAddresses: [String]?
+    package var trusted: Bool?
+
+    package static let schema = SchemaNotes(
+        "ChangeInterface",
+        "A change of the addresses of an interface. An absent value stays as it is.",
+        [
+            Field(
+                "addresses", .networkAddress, count: 0...2,
+                """
+                Each one replaces the address of its IP version. With an empty list, the interface has one address from each range of \
+                its network, and no other.
+                """),
+            Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses."),
+            Field(
+                "addSharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
+                "Further addresses that the guest may use, for example for a failover."),
+            Field(
+                "removeSharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
+                "Shared addresses that the guest may no longer use."),
+            Field("trusted", "Whether the guest may use any address, answer DHCP and advertise a router. Only administrators may set it."),
+        ])
+
+    package init() {}
+}
+
+package struct CloudInitRequest: APIObject {
+    package var hostName: String?
+    package var user: String?
+    package var keys: [String]?
+    package var nameServers: [String]?
+    package var userData: String?
+
+    package static let schema = SchemaNotes(
+        "CloudInitSettings",
+        "Settings that a guest reads with cloud-init when it boots. An absent value stays as it is, or gets its default.",
+        [
+            Field("hostName", .hostName, "The name that the guest gives itself (default: the name of the machine)."),
+            Field("user", .guestUser, "The account in the guest that gets the keys and sudo (default: `ovm`)."),
+            Field(
+                "keys", .publicKey, count: 0...PoolLimits.firstBootKeys,
+                "Public SSH keys, of 16 KiB in all (default: the keys of the caller's account)."),
+            Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "Name servers that replace those of the networks."),
+            Field("userData", .userData, "User data of at most 64 KiB; an empty text removes it. It is a secret: no answer has it."),
+        ])
+
+    package init() {}
+}
+
+package struct CloudInitDocument: APIObject {
+    package var hostName: String
+    package var user: String
+    package var keys: [String]
+    package var nameServers: [String]
+    package var userDataBytes: Int
+
+    package static let schema = SchemaNotes(
+        "CloudInit",
+        "The cloud-init settings of a virtual machine. Its addresses are those of its interfaces.",
+        [
+            Field("hostName", .hostName, "The name that the guest gives itself."),
+            Field("user", .guestUser, "The account in the guest that gets the keys and sudo."),
+            Field("keys", .publicKey, "Public SSH keys."),
+            Field("nameServers", .ipAddress, "Name servers that replace those of the networks."),
+            Field("userDataBytes", "The size of the user data; 0 if there is none."),
+        ])
+
+    package init(hostName: String, user: String, keys: [String], nameServers: [String], userDataBytes: Int) {
+        self.hostName = hostName
+        self.user = user
+        self.keys = keys
+        self.nameServers = nameServers
+        self.userDataBytes = userDataBytes
+    }
+}
+
+package struct ChangeKeysRequest: APIObject {
+    package var add: [String]?
+    package var remove: [String]?
+
+    package static let schema = SchemaNotes(
+        "ChangeKeys",
+        "A change of the public SSH keys of an account.",
+        [
+            Field("add", .publicKey, count: 0...PoolLimits.firstBootKeys, "Keys to add, as in `authorized_keys`."),
+            Field("remove", .publicKey, count: 0...PoolLimits.firstBootKeys, "Keys to remove, each with its whole line."),
+        ])
+
+    package init() {}
+}
+
+package struct AccountKeysDocument: APIObject {
+    package var keys: [String]
+
+    package static let schema = SchemaNotes(
+        "AccountKeys",
+        "The public SSH keys that the new machines of an account get by default.",
+        [
+            Field("keys", .publicKey, "The keys, as in `authorized_keys`.")
+        ])
+
+    package init(keys: [String]) {
+        self.keys = keys
+    }
+}
+
+/// The network settings of a machine, as a backup or a repository keeps them. A reader trusts none of the values.
+package struct SavedGuest: Codable, Hashable, Sendable {
+    package var interfaces: [InterfaceSettingsRequest]
+    package var firewall: [String]
+    package var cloudInit: CloudInitRequest?
+
+    /// Nil if the machine has no such settings.
+    package init?(_ machine: VirtualMachine, withSecrets: Bool) {
+        let settings = machine.requirements.interfaces.map(\.settings)
+        guard machine.cloudInit != nil || !machine.firewall.isEmpty || settings.contains(where: { $0 != InterfaceSettings() }) else {
+            return nil
+        }
+        interfaces = settings.map { own in
+            var saved = InterfaceSettingsRequest()
+            (saved.addresses, saved.gateways) = (own.addresses.map(\.description), own.addresses.compactMap { $0.gateway?.description })
+            (saved.sharedAddresses, saved.trusted) = (own.sharedAddresses.map(\.description), own.isTrusted)
+            return saved
+        }
+        firewall = machine.firewall.map(\.description)
+        cloudInit = machine.cloudInit.map { own in
+            var saved = CloudInitRequest()
+            (saved.hostName, saved.user, saved.keys) = (own.hostName, own.user, own.keys)
+            saved.nameServers = own.nameServers.map(\.description)
+            if withSecrets { saved.userData = String(decoding: own.userData, as: UTF8.self) }
+            return saved
+        }
+    }
+}

@@ -1,0 +1,141 @@
+import PoolModel
+
+/// The words of networks, addresses and cloud-init.
+enum NetworkWords {
+    static let all: [Message: String] = [
+        .accountKeysChanged: "Account {account} has {count?{count}|no} public SSH {count=1?key|keys} now.",
+        .addressNeedsPrefix: """
+        The address {address} needs a prefix length, because it is in no range of its network. => Write it like {address}/{example}.
+        """,
+        .addressNotUnicast: """
+        {address} cannot be used, because it is a loopback, multicast, link-local or reserved address. => Choose another address.
+        """,
+        .addressOfNoHost: """
+        {address} is the first or the broadcast address of the subnet {subnet}, so no interface can have it. => Choose another address.
+        """,
+        .addressOutsideRange: """
+        Only an administrator may choose {address}, because it is outside the range {range} of the network. => Choose an address in the \
+        range, or let the pool choose one.
+        """,
+        .cloudInitNeedsPowerOff: """
+        The virtual machine "{vm}" must be powered off to get or lose its cloud-init settings. => Stop the machine first[: `ovm vm stop \
+        {vm}`].{@vm-stop {vm}}
+        """,
+        .cloudInitWasSet: """
+        The cloud-init settings of "{vm}" were {removed?removed|changed}.
+        """,
+        .filtersWereRestored: """
+        The network filters of {count} {count=1?interface|interfaces} were missing on server {server}, and the agent has restored them. \
+        The guests had no filter for a few seconds. => Find out what flushes nftables on the server. The service `nftables` does that at \
+        each start and reload.
+        """,
+        .firewallWasSet: """
+        The firewall of "{vm}" has {rules?these rules now: {rules}|no rules now}.
+        """,
+        .gatewayDoesNotFit: "{gateway} cannot be the gateway of {address}. => Choose another address of the same IP version.",
+        .gatewayWithoutRange: """
+        The gateway {gateway} needs a range of the same IP version. => Add a range[ with --range], or omit the gateway.
+        """,
+        .guestUserInvalid: """
+        The name of the guest's user is not valid. => Use 1 to 32 lower-case letters, digits, dots, hyphens and underscores, and begin \
+        with a letter. Do not use root: the user gets sudo.
+        """,
+        .interfaceWasSet: """
+        The interface {mac} of "{vm}" has {addresses?the address {addresses:and}|no fixed address} now.{shared? It may also use \
+        {shared:and}.}{trusted? It is trusted.}
+        """,
+        .ipAddressReserved: """
+        {address} is the address of {ofServer?a server of the pool|the gateway or a name server of the network}. => Choose another \
+        address.
+        """,
+        .ipAddressTaken: """
+        {vm?The virtual machine "{vm}"|Another virtual machine} has the address {address} in this network. => Choose another address.
+        """,
+        .machineHasOldSeed: """
+        The virtual machine "{vm}" has the seed image {volume} of an earlier version of ovm, so it cannot have cloud-init settings too. \
+        => Detach that image first[: `ovm vm disk detach {vm} {volume}`].
+        """,
+        .mtuOfBridge: """
+        The pool does not change the MTU of the bridge {bridge}, because the bridge belongs to the servers. => Set the MTU in \
+        /etc/network/interfaces on each server.
+        """,
+        .mtuOfBusyNetwork: """
+        The MTU of network {network} cannot change while "{vm}" runs or is suspended in it. => Stop the machines of the network first[: \
+        `ovm network show {network}` lists them].
+        """,
+        .mtuOutOfRange: "The MTU is not valid. => Choose {least} to {most} bytes.",
+        .networkExists: """
+        The name {network} is in use by network {other}. => Choose another name, or change that network[ with `ovm network set \
+        {other}`].
+        """,
+        .networkHasTooManyGroups: "A network can have at most {limit} groups. => Open it for everyone instead[, with --everyone].",
+        .networkHasTwin: """
+        Network {other} has this bridge or VLAN already. => Use that network, or change it[ with `ovm network set {other}`].
+        """,
+        .networkInUse: """
+        Network {network} cannot be deleted, because "{vm}"{rest? and {rest} more machines have interfaces| has an interface} in it. => \
+        Detach those interfaces first[: `ovm network show {network}` lists them].
+        """,
+        .networkLimitReached: """
+        A pool can have at most {limit} networks. => Delete a network that you no longer need[: `ovm network ls` lists them].
+        """,
+        .networkNamedAsDevice: "A server has a bridge or a card with the name {name}. => Choose another name for the network.",
+        .networkNameReserved: """
+        The name {name} cannot be used, because names that begin with "ovm" are for the devices that the agents make. => Use the name of \
+        a network[ from `ovm network ls`], or choose another name for a new one.
+        """,
+        .networkNotOffered: """
+        There is no network "{network}" that {group?group {group}|this machine} may use. => Choose another network[ from `ovm network \
+        ls`], or ask an administrator for this one.
+        """,
+        .networkOnNetwork: """
+        {name} is a network that the agents make, so it cannot carry another network. => Choose a bridge, a card or a bond of the \
+        servers.
+        """,
+        .networkWasDeleted: "Network {network} was deleted.",
+        .networkWasSet: """
+        Network {network} was {isNew?created|changed}. It is for {everyone?everyone|{groups?{groups:and}|no group}}.{ranges? It gives \
+        out {ranges:and}.}{rules? Its firewall allows {rules}.}
+        """,
+        .noNetworkRecord: """
+        Nobody has created a network {network}, and the pool does not delete the bridges of servers. => Look at the list of networks[: \
+        `ovm network ls`].
+        """,
+        .noNetworkWithVLAN: """
+        No network has VLAN {vlan} on {bridge}. => An administrator must create it first[: `ovm network create vlan{vlan} --vlan {vlan} \
+        --on {bridge}`]. Or remove `vlan` from the interface.
+        """,
+        .noSuchBridge: """
+        No server has a bridge {bridge}. => Create the bridge on the servers, or choose another one[ from `ovm network ls`].
+        """,
+        .noSuchFirewallRule: "The firewall has no rule {rule}. => {rules?Choose one of these: {rules}|It has no rules at all}.",
+        .noSuchInterface: """
+        The virtual machine "{vm}" has no interface {mac}. => Look at its interfaces[: `ovm vm show {vm}`].
+        """,
+        .noSuchNetwork: "There is no network {network}. => Look at the list of networks[: `ovm network ls`].",
+        .noSuchSharedAddress: "{address} is no shared address of this interface. => Look at the interfaces[: `ovm vm show {vm}`].",
+        .oneOfEachIPVersion: """
+        There can be only one address, range or gateway for each IP version. => Give at most one for IPv4 and one for IPv6.
+        """,
+        .rangeIsFull: """
+        The range {range} of network {network} has no free address. => Delete a machine of the network, or let an administrator enlarge \
+        the range[: `ovm network set {network} --range RANGE`].
+        """,
+        .shareOfRangeUsed: """
+        Your group has used up its share of the addresses of network {network}, which other groups use too. => Release an address, or \
+        let an administrator enlarge the range[: `ovm network set {network} --range RANGE`].
+        """,
+        .tooManyFirewallRules: "A firewall can have at most {limit} rules. => Combine ports into ranges, such as tcp:8000-8100.",
+        .tooManySharedAddresses: """
+        An interface can have at most {limit} shared addresses. => Remove one of them, or let an administrator trust the interface.
+        """,
+        .trustNeedsAdministrator: """
+        Only an administrator may trust an interface, because its guest could then take the place of any other one. => Ask an \
+        administrator.
+        """,
+        .userDataTooLong: """
+        The user data is longer than {limit} bytes. => Let the guest download the large parts.
+        """,
+        .vlanOutOfRange: "The VLAN ID cannot be {vlan}. => Choose a number from 1 to 4094.",
+    ]
+}

@@ -1,0 +1,173 @@
+import AgentCore
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// Lists, creates, changes and deletes networks.
+struct NetworkHandlers: Handlers {
+    static let routes = [
+        Route(NetworkAPI.listNetworks, listNetworks),
+        Route(NetworkAPI.createNetwork, createNetwork),
+        Route(NetworkAPI.showNetwork, showNetwork),
+        Route(NetworkAPI.changeNetwork, changeNetwork),
+        Route(NetworkAPI.deleteNetwork, deleteNetwork),
+    ]
+
+    /// The examples of the OpenAPI document, by operation.
+    static let conflicts: [String: PoolRefusal] = {
+        let locked = PoolRefusal(.machineLocked, .machineLocked(vm: "web01", operation: "change"))
+        return [
+            "createNetwork": PoolRefusal(.networkConflict, .networkExists(network: "shop", other: "shop")),
+            "changeNetwork": PoolRefusal(.networkConflict, .mtuOfBusyNetwork(network: "shop", vm: "web01")),
+            "deleteNetwork": PoolRefusal(.networkConflict, .networkInUse(network: "shop", vm: "web01", rest: 0)),
+            "changeInterface": locked, "changeFirewall": locked, "changeCloudInit": locked, "removeCloudInit": locked,
+        ]
+    }()
+
+    let api: PoolAPI
+
+    func listNetworks(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<NetworkDocument>> {
+        let page = try ListPage(request) { NetworkName($0) }
+        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+            let (networks, next) = page.cut(state.networksAndBridges) { $0.name }
+            var users: [String: Set<VirtualMachineID>] = [:]
+            for stored in state.storedMachines {
+                for interface in stored.machine.requirements.interfaces { users[interface.bridge, default: []].insert(stored.machine.id) }
+            }
+            let documents = networks.map { network in
+                NetworkDocument(network, machines: users[network.name.text, default: []].union(users[network.device] ?? []).count, state)
+            }
+            return Page(documents, next: next?.text)
+        }
+    }
+
+    func showNetwork(_ request: APIRequest) async throws(APIRefusal) -> Reply<NetworkDocument> {
+        try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+            NetworkDocument(complete: try state.network(atPath: request.parameter("name")), state)
+        }
+    }
+
+    func createNetwork(_ request: APIRequest, _ wanted: CreateNetworkRequest) async throws(APIRefusal) -> Reply<NetworkDocument> {
+        var wanted = wanted
+        if wanted.kind == "vlan", wanted.bridge == nil {
+            wanted.bridge = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.commonBridge }.document
+        }
+        let location = APIReply.Header.location(NetworkAPI.showNetwork.path(wanted.name))
+        return try await writes.write(try Self.command(wanted), for: request, status: 201, headers: [location], Self.view(of: wanted.name))
+    }
+
+    static func command(_ wanted: CreateNetworkRequest) throws(APIRefusal) -> PoolCommand {
+        let bridge = try wanted.bridge.map { (text) throws(APIRefusal) in try NetworkValues.name(text, "name of the bridge") }
+        let kind: NetworkKind
+        switch (wanted.kind, bridge, wanted.vlan) {
+        case ("bridge", let bridge?, nil): kind = .bridge(bridge)
+        case ("vlan", let uplink?, let tag?):
+            try RequestValues.check(tag, "VLAN ID", NetworkLimits.vlans)
+            kind = .vlan(tag, uplink: uplink)
+        case ("private", nil, nil): kind = .private
+        default:
+            throw APIRefusal(
+                .badRequest, cause: "The values of the request do not fit the kind \(APIRefusal.shown(wanted.kind)).",
+                remedy: "The kind `bridge` needs `bridge`. The kind `vlan` needs `vlan` and `bridge`. The kind `private` has neither.")
+        }
+        return .network(.create(try NetworkValues.name(wanted.name), kind, try NetworkValues.change(wanted.settings ?? .init())))
+    }
+
+    func changeNetwork(_ request: APIRequest, _ wanted: NetworkSettingsRequest) async throws(APIRefusal) -> Reply<NetworkDocument> {
+        let name = try NetworkValues.name(request.parameter("name"))
+        return try await writes.write(.network(.change(name, try NetworkValues.change(wanted))), for: request, Self.view(of: name.text))
+    }
+
+    func deleteNetwork(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
+        try await writes.writeEnding(.network(.delete(try NetworkValues.name(request.parameter("name")))), for: request)
+    }
+
+    private static func view(of name: String) -> View<NetworkDocument> {
+        { state, _ throws(APIRefusal) in NetworkDocument(complete: try state.network(atPath: name), state) }
+    }
+}
+
+extension PoolView {
+    /// The defined networks, and the servers' own bridges for a reader of the whole pool. Those have the number 0.
+    var networksAndBridges: [Network] {
+        let defined = networks
+        guard isComplete else { return defined }
+        var names = Set(activeServers.flatMap { $0.facts?.bridges ?? [] }.map(\.name))
+        names.subtract(defined.flatMap { [$0.name.text, $0.device] })
+        return defined + names.compactMap(NetworkName.init).sorted().map { Network(id: NetworkID(0), name: $0, kind: .bridge($0)) }
+    }
+
+    func network(atPath name: String) throws(APIRefusal) -> Network {
+        if let network = network(name) { return network }
+        let all = networksAndBridges
+        guard let bridge = all.first(where: { $0.name.text == name }) else {
+            throw .notFound("network", name, among: all.map(\.name.text), list: .networks)
+        }
+        return bridge
+    }
+}
+
+extension NetworkDocument {
+    private static let listedInterfaces = 1_000
+
+    init(_ network: Network, machines: Int, _ state: PoolView) {
+        let servers = state.activeServers.filter { !$0.isWitness }.map { server in
+            let fault = server.facts?.networkFaults.first { $0.network == network.name }
+            let isReady = server.facts?.bridges.contains { $0.name == network.name.text } == true
+            let known = isReady ? "ready" : fault != nil ? "failed" : network.id.number == 0 ? "missing" : "pending"
+            var document = NetworkServerDocument(
+                server: server.name.text, status: server.isSessionOpen && server.isReachable ? known : "unknown")
+            if state.isComplete { document.cause = fault?.cause }
+            return document
+        }
+        let ranges = network.ranges.map { range in
+            var document = AddressRangeDocument(
+                range: range.description, size: min(range.count, 1 << 53), used: state.usedAddresses(of: range, in: network))
+            document.gateway = range.gateway?.description
+            return document
+        }
+        self.init(
+            name: network.name.text, kind: network.kind.word, isDefined: network.id.number != 0, bridge: network.device,
+            groups: network.groups.compactMap { state.groups[$0]?.name.text }, everyone: network.isForEveryone, ranges: ranges,
+            nameServers: network.nameServers.map(\.description), firewall: network.firewall.map(\.description), servers: servers,
+            machineCount: machines)
+        mtu = network.mtu
+        if case .vlan(let tag, let device) = network.kind { (vlan, uplink) = (tag, device.text) }
+    }
+
+    init(complete network: Network, _ state: PoolView) {
+        let members = state.storedMachines.filter { $0.machine.requirements.interfaces.contains { network.isNamed($0.bridge) } }
+            .sorted { $0.machine.name < $1.machine.name }
+        self.init(network, machines: members.count, state)
+        let ports = members.lazy.flatMap { stored in
+            stored.machine.requirements.interfaces.filter { network.isNamed($0.bridge) }.map { (stored: stored, interface: $0) }
+        }
+        interfaces = ports.prefix(Self.listedInterfaces).map { stored, interface in
+            NetworkInterfaceDocument(
+                vm: stored.machine.name.text, mac: MACAddress(value: interface.address ?? 0).description,
+                addresses: stored.machine.addresses(of: interface).map(\.description))
+        }
+        guard state.isComplete, isDefined else { return }
+        var found: [String] = []
+        if case .bridge = network.kind, everyone || !groups.isEmpty {
+            found.append(
+                """
+                The guests of users can reach each server that has an address on \(bridge), and all that its switch leads to. A VLAN or a \
+                private network keeps them apart.
+                """)
+        }
+        if ports.contains(where: { _, interface in network.ranges.contains { interface.settings.address(of: $0.version) == nil } }) {
+            found.append(
+                """
+                Some interfaces are older than the range, and have no address from it. The filter drops their packets if they use one. \
+                Give them one with `ovm vm nic set VM NUMBER --ip auto`, or `--ip ADDRESS`.
+                """)
+        }
+        if let foreign = members.first(where: { $0.machine.group != nil && !network.admits($0.machine.group) }) {
+            found.append(
+                "The virtual machine \"\(foreign.machine.name)\" keeps its interface here, although its group may not use the network.")
+        }
+        warnings = found.isEmpty ? nil : found
+    }
+}

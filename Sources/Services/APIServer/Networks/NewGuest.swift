@@ -1,0 +1,178 @@
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// The network settings of a new machine: from a request, from the machine that it copies, or from a backup.
+struct NewGuest: Sendable {
+    /// What the operator should know about the result, in sentences.
+    private(set) var notes: [String] = []
+    private var interfaces: [InterfaceSettings]
+    private var firewall: [FirewallRule]
+    private let change: CloudInitChange?
+    private let isWithoutCloudInit: Bool
+    private var cloudInit: CloudInit?
+
+    init(interfaces: [InterfaceSettingsRequest]?, firewall: [String]?, cloudInit: CloudInitRequest?, withoutCloudInit: Bool? = nil)
+        throws(APIRefusal)
+    {
+        try RequestValues.check(interfaces?.count ?? 0, "A virtual machine can have", 0...PoolLimits.interfaces, "network interfaces")
+        self.interfaces = try (interfaces ?? []).map(NetworkValues.settings)
+        self.firewall = ListChange(added: try NetworkValues.rules(firewall)).applied(to: [])
+        change = try cloudInit.map { (wanted) throws(APIRefusal) in try NetworkValues.change(wanted) }
+        isWithoutCloudInit = withoutCloudInit == true
+        guard change == nil || !isWithoutCloudInit else {
+            throw APIRefusal(
+                .badRequest, cause: "The request has cloud-init settings, and also asks for none.", remedy: "Omit one of them.")
+        }
+    }
+
+    /// The settings that a backup or a repository has kept. A copy gets its own addresses and its own host name.
+    init(
+        _ saved: SavedGuest?, for name: VirtualMachineName, _ planned: [InterfaceRequirement], isCopy: Bool, isAdministrator: Bool,
+        _ state: PoolView
+    ) throws(APIRefusal) {
+        try self.init(interfaces: isCopy ? nil : saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
+        cloudInit = change.map(CloudInit(for: name).changed)
+        if isCopy { cloudInit?.hostName = CloudInit(for: name).hostName }
+        interfaces = zip(interfaces, planned).map { former, interface in
+            let network = state.network(of: interface)
+            func isKept(_ address: IPAddress, isShared: Bool) -> Bool {
+                let range = network?.range(of: address.version)
+                return (isAdministrator || range?.addresses.contains(address) != false)
+                    && (isShared && isAdministrator || !state.isTaken(address, in: network?.name.text ?? interface.bridge))
+            }
+            let kept = InterfaceSettings(
+                addresses: former.addresses.filter { isKept($0.address, isShared: false) },
+                sharedAddresses: former.sharedAddresses.filter { isKept($0, isShared: true) },
+                isTrusted: former.isTrusted && isAdministrator)
+            for lost in former.allAddresses where !kept.allAddresses.contains(lost) {
+                notes.append("The machine does not get \(lost) back, because that address is taken, or is outside the network's range.")
+            }
+            if kept.isTrusted != former.isTrusted {
+                notes.append("An interface is no longer trusted. Only an administrator may trust one.")
+            }
+            return kept
+        }
+    }
+
+    /// Whether `choose` needs to be called for a machine from a vm.cfg.
+    var asksForCloudInit: Bool { change != nil }
+
+    /// Decides about the cloud-init settings.
+    ///
+    /// - Parameters:
+    ///   - isLikely: whether the guest probably has cloud-init, although the request has no settings for it.
+    ///   - original: the machine that is cloned.
+    mutating func choose(
+        for name: VirtualMachineName, by caller: Caller, isLikely: Bool, copying original: VirtualMachine?, _ state: PoolView
+    ) {
+        firewall = ListChange(added: firewall).applied(to: original?.firewall ?? [])
+        let isUsual = (isLikely || original?.cloudInit != nil) && state.formatVersion >= NetworkLimits.format
+        if !isWithoutCloudInit, change != nil || isUsual {
+            var base = original?.cloudInit ?? CloudInit(for: name)
+            base.hostName = CloudInit(for: name).hostName
+            if base.keys.isEmpty { base.keys = state.keys(of: caller) }
+            cloudInit = base.changed(by: change ?? CloudInitChange())
+        }
+        guard let original else { return }
+        if cloudInit == nil, !original.requirements.interfaces.isEmpty {
+            notes.append(
+                "The clone has no cloud-init settings. Its guest keeps the host name and any fixed address of \"\(original.name)\".")
+        }
+        for (position, interface) in original.requirements.interfaces.enumerated() {
+            if interface.settings.isTrusted, interfaces.dropFirst(position).first?.isTrusted != true {
+                notes.append("Interface \(position) of the clone is not trusted, although that of the original is.")
+            }
+            guard cloudInit != nil, !interface.settings.addresses.isEmpty, state.network(of: interface)?.ranges.isEmpty != false,
+                interfaces.dropFirst(position).first?.addresses.isEmpty != false
+            else { continue }
+            notes.append("The clone does not get the fixed address of interface \(position). Without a range, that interface uses DHCP.")
+        }
+    }
+
+    mutating func note(_ sentence: String) { notes.append(sentence) }
+
+    func complete(_ definition: inout MachineDefinition) throws(APIRefusal) {
+        let count = definition.requirements.interfaces.count
+        guard interfaces.count <= count else {
+            throw APIRefusal(
+                .badRequest,
+                cause: "The request has addresses for interface \(interfaces.count - 1), but the machine would have \(count) interfaces.",
+                remedy: "Add a network, or omit the addresses.")
+        }
+        for (index, settings) in interfaces.enumerated() { definition.requirements.interfaces[index].settings = settings }
+        (definition.firewall, definition.cloudInit) = (firewall, cloudInit)
+    }
+}
+
+/// Chooses the networks of a new machine whose request names none.
+struct NetworkChoice {
+    private let state: PoolView
+    private let role: OperatorRole
+    /// The networks that the machine's group may use.
+    private let offered: [Network]
+
+    /// - Parameter group: nil for the caller's only group.
+    init(for group: GroupReference?, by caller: Caller, _ state: PoolView) {
+        let own = state.account(of: caller)?.groups ?? []
+        let id = group?.name.flatMap(state.group(named:))?.id ?? (group == nil && own.count == 1 ? own.first : nil)
+        let admitting = state.networks.filter { $0.admits(id) }
+        let ofGroup = admitting.filter { network in id.map(network.groups.contains) == true }
+        (self.state, role, offered) = (state, caller.role, ofGroup.isEmpty ? admitting : ofGroup)
+    }
+
+    private var isUnrestricted: Bool { role == .administrator || state.formatVersion < NetworkLimits.format }
+
+    /// The network of a machine with one interface. Nil if the caller may use none.
+    func usual() throws(APIRefusal) -> String? {
+        if isUnrestricted, offered.count != 1, let bridge = state.commonBridge { return bridge }
+        let choice = offered.isEmpty && role >= .manager ? state.networks : offered
+        guard choice.count > 1 else { return choice.first?.name.text }
+        let names = choice.prefix(16).map(\.name.text).joined(separator: ", ")
+        throw APIRefusal(
+            .badRequest, cause: "The machine can use several networks: \(names).",
+            remedy: RemedyDocument(text: "Choose one of them.", commandLine: "Choose one of them with --network."))
+    }
+
+    /// Moves the interfaces of a template that are in a network which the caller may not use.
+    ///
+    /// - Returns: a sentence for each change.
+    func adapt(_ interfaces: inout [InterfaceConfiguration]) throws(APIRefusal) -> [String] {
+        var notes: [String] = []
+        for index in interfaces.indices.reversed() where !isUnrestricted && interfaces[index].vlan == nil {
+            let former = interfaces[index].bridge ?? MachineReading.defaultBridge
+            let known = state.network(former)
+            guard known == nil || role < .manager && known?.isForEveryone == false && !offered.contains(where: { $0.id == known?.id })
+            else {
+                continue
+            }
+            let other = try usual()
+            if other == nil { interfaces.remove(at: index) } else { interfaces[index].bridge = other }
+            let result = other.map { "is in network \($0)" } ?? "is left out"
+            notes.insert(
+                "Interface \(index) \(result), because the machine may not use the template's network \(APIRefusal.shown(former)).", at: 0)
+        }
+        return notes
+    }
+}
+
+extension [InterfaceConfiguration] {
+    /// One interface for each network. It keeps the emulated card and the rate of the former interface at its position.
+    func moved(to networks: [String]) throws(APIRefusal) -> [InterfaceConfiguration] {
+        try networks.enumerated().map { (position, name) throws(APIRefusal) in
+            var interface = InterfaceConfiguration(bridge: try NetworkValues.name(name).text)
+            if position < count {
+                (interface.kind, interface.model, interface.rate) = (self[position].kind, self[position].model, self[position].rate)
+            }
+            return interface
+        }
+    }
+}
+
+extension PoolView {
+    /// Nil for root on a server.
+    func account(of caller: Caller) -> Account? { if case .operator(_, let id, _, _) = caller { accounts[id] } else { nil } }
+
+    func keys(of caller: Caller) -> [String] { account(of: caller)?.keys ?? [] }
+}

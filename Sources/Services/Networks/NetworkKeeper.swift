@@ -1,0 +1,127 @@
+import AgentCore
+package import AgentPorts
+package import Logging
+package import NetworkPorts
+package import PoolModel
+package import PoolStateMachine
+
+/// Keeps the pool's networks on this server.
+package actor NetworkKeeper {
+    private static let pause = Duration.milliseconds(500)
+    /// The pauses after which it looks at the devices again, although the plan is the same.
+    private static let pausesOfReview = 4
+    /// The time in which the switches and the peers show that a new device has cut this server off.
+    private static let settling = Duration.seconds(2)
+
+    private let server: ServerID
+    private let host: any NetworkPort
+    private let log: Logger
+    /// Nil until the agent has the pool's present state. An older state would delete the newer networks.
+    private var states: [NetworkName: NetworkState]?
+    /// The last report of this server. It counts until `states` is known.
+    private let former: (bridges: [NetworkBridge], faults: [NetworkFault])
+    private var networks: [Network]
+    /// The networks that have cut this server off. A change of such a network is a reason to try again.
+    private var withdrawn: Set<Network> = []
+
+    /// - Parameter stored: the state in the agent's own log.
+    package init(on server: ServerID, stored: PoolState, host: any NetworkPort, log: Logger) {
+        (self.server, self.host, self.log, networks) = (server, host, log, stored.networks.all)
+        let facts = stored.servers[server]?.facts
+        former = ((facts?.bridges ?? []).filter { stored.networks[$0.name]?.name.text == $0.name }, facts?.networkFaults ?? [])
+    }
+
+    /// Follows the pool until the task is cancelled.
+    ///
+    /// - Parameter onChange: called when `offering` has another result.
+    package func run(in pool: any PoolGateway, onChange: @Sendable () -> Void) async {
+        var (kept, pauses) = (NetworkPlan?.none, 0)
+        repeat {
+            let server = server
+            guard case .value(let plan, _) = await pool.read(kept == nil ? .linearizable : .stale, { state, _ in state.plan(of: server) })
+            else { continue }
+            pauses += 1
+            guard plan != kept || pauses >= Self.pausesOfReview else { continue }
+            let before = states
+            // This comes first, because a server without a majority could not tell later whether a new VLAN is the cause.
+            let known = kept?.networks ?? []
+            let hasNewVLAN = plan.networks.contains { $0.vlan != nil && !known.contains($0) }
+            let wasConnected = hasNewVLAN ? await Self.isConnected(pool) : false
+            let new = await keep(plan)
+            (kept, pauses) = (plan, 0)
+            if states != before { onChange() }
+            guard wasConnected, !new.isEmpty, await Self.wait(Self.settling), await !Self.isConnected(pool), await !Self.isConnected(pool),
+                !Task.isCancelled
+            else { continue }
+            withdrawn.formUnion(new)
+            _ = await keep(plan)
+            onChange()
+        } while await Self.wait(Self.pause)
+    }
+
+    /// - Returns: the networks for which a device was put on a card.
+    private func keep(_ whole: NetworkPlan) async -> [Network] {
+        withdrawn.formIntersection(whole.networks)
+        var plan = whole
+        plan.networks.removeAll(where: withdrawn.contains)
+        var (found, new) = ([NetworkName: NetworkState](), [Network]())
+        for (network, state) in zip(plan.networks, await host.keep(plan)) {
+            found[network.name] = state
+            guard case .ready(let bridge, let cards, isNew: true) = state else { continue }
+            found[network.name] = .ready(bridge: bridge, cards: cards, isNew: false)
+            new.append(network)
+        }
+        for network in withdrawn { found[network.name] = .failed(cause: Self.cutOff) }
+        for network in whole.networks where found[network.name] != states?[network.name] {
+            if case .failed(let cause)? = found[network.name] { log.warning("Network \(network.name) is not ready. \(cause)") }
+        }
+        (states, networks) = (found, whole.networks)
+        return new
+    }
+
+    private static let cutOff = """
+        The server lost its peers just after it had made the VLAN device, so it deleted the device. Check whether the server uses this VLAN \
+        itself. To try again, restart its agent.
+        """
+
+    private static func isConnected(_ pool: any PoolGateway) async -> Bool {
+        if case .value = await pool.read(.linearizable, { _, _ in }) { true } else { false }
+    }
+
+    /// - Returns: false if the task is cancelled.
+    static func wait(_ time: Duration) async -> Bool {
+        do { try await Task.sleep(for: time) } catch { return false }
+        return true
+    }
+
+    /// Returns the facts with each ready network as a bridge of that name. So placement needs no rule of its own for networks.
+    func offering(_ facts: ServerFacts) -> ServerFacts {
+        var (bridges, faults) = states == nil ? former : ([], [])
+        for (name, state) in states ?? [:] {
+            switch state {
+            case .ready(_, let cards, _): bridges.append(NetworkBridge(name: name.text, cards: cards))
+            case .failed(let cause): faults.append(NetworkFault(network: name, cause: cause))
+            }
+        }
+        let names = Set(networks.map(\.name.text))
+        let own = facts.bridges.filter { !$0.name.hasPrefix("\(NetworkLimits.devicePrefix)br") && !names.contains($0.name) }
+        return facts.offering(own + bridges, except: faults)
+    }
+
+    /// Returns the bridge of a network on this server. It waits for a network that the agent has not looked at yet.
+    func bridge(of network: Network) async throws(NetworkError) -> String {
+        for _ in 0..<40 where states?[network.name] == nil { guard await Self.wait(Self.pause) else { break } }
+        switch states?[network.name] {
+        case .ready(let bridge, _, _): return bridge
+        case .failed(let cause): throw NetworkError("Network \(network.name) is not ready on this server. \(cause)")
+        case nil: throw NetworkError("The server has not set up network \(network.name) yet. Try again.")
+        }
+    }
+}
+
+extension PoolState {
+    fileprivate func plan(of server: ServerID) -> NetworkPlan {
+        let peers = networks.all.isEmpty ? [] : activeServers.filter { $0.id != server && !$0.isWitness }.map(\.peerHost)
+        return NetworkPlan(networks: networks.all, own: servers[server]?.peerHost ?? "", peers: Set(peers).sorted())
+    }
+}

@@ -1,0 +1,176 @@
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@testable import APIServer
+
+@Suite("Networks and cloud-init in the API") struct NetworkRouteTests {
+    private let storage: StorageScene
+    private var scene: Scene { storage.scene }
+    private static let key = "ssh-ed25519 AAAAC3Nz ulla"
+
+    /// ulla and admin are in the group `staff`, which has the network `shop`. The template `base` has an interface on `xenbr0`.
+    init() async throws {
+        storage = try await StorageScene()
+        try await scene.shareMachines()
+        for server in await scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage,
+                formatVersion: NetworkLimits.format, agentVersion: "1.0", facts: try #require(server.facts))
+            await scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await scene.gateway.apply(.raiseFormat(version: NetworkLimits.format), .master(ServerID(1)))
+        let settings = #"{"ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "addGroups": ["staff"]}"#
+        let made = try await scene.send("POST", "/v1/networks", #"{"name": "shop", "kind": "vlan", "vlan": 20, "settings": \#(settings)}"#)
+        try #require(made.status == 201, "\(made.text)")
+        let golden = try await storage.createMachine(
+            #"{"name": "golden", "memoryMiB": 64, "disks": [{"sizeMiB": 9}], "networks": ["xenbr0"]}"#)
+        try await storage.end(golden.task)
+        let template = try await scene.send("POST", "/v1/templates", #"{"name": "base", "fromMachine": "golden"}"#)
+        try await storage.end(template.document(TemplateDocument.self).task)
+    }
+
+    private func machine(_ name: String) async throws -> VirtualMachine {
+        try #require(await VirtualMachineName(name).flatMap(scene.gateway.state.machine))
+    }
+
+    @Test("a machine from a template gets its group's network, an address and the keys of its account, and no seed volume")
+    func fromTemplate() async throws {
+        _ = try await scene.send("PATCH", "/v1/accounts/ulla/ssh-keys", #"{"add": ["\#(Self.key)"]}"#, as: "ulla")
+
+        let made = try await storage.createMachine(#"{"name": "web.1", "template": "base"}"#, as: "ulla")
+        let found = try await scene.send("GET", "/v1/vms?address=10.0.20.50", as: "ulla").document(Page<MachineDocument>.self)
+        let byMAC = try await scene.send("GET", "/v1/vms?address=\(made.machine.interfaces?.first?.mac ?? "")").document(
+            Page<MachineDocument>.self)
+
+        #expect(
+            made.machine.interfaces?.map { [$0.bridge] + ($0.addresses ?? []) + ($0.gateways ?? []) } == [
+                ["shop", "10.0.20.50/24", "10.0.20.1"]
+            ])
+        #expect(made.machine.cloudInit?.keys == [Self.key] && made.machine.cloudInit?.hostName == "web-1" && made.machine.sshUser == "ovm")
+        #expect(made.notes?.count == 1 && made.machine.notes == nil && made.machine.requirements.diskPaths.count == 1)
+        #expect(found.elements.map(\.name) == ["web.1"] && byMAC.elements == found.elements)
+    }
+
+    @Test("a cloud image without a key gets a warning")
+    func warnsWithoutKey() async throws {
+        #expect(try await storage.createMachine(#"{"name": "a", "template": "base"}"#).machine.notes?.count == 1)
+        #expect(try await storage.createMachine(#"{"name": "b", "template": "base", "noCloudInit": true}"#).machine.cloudInit == nil)
+    }
+
+    @Test(
+        "a wrong value is refused before anything is made",
+        arguments: [
+            #""interfaces": [{"addresses": ["10.0.0.300/24"]}]"#, #""interfaces": [{"addresses": ["10.0.20.255/24"]}]"#,
+            #""interfaces": [{"gateways": ["10.0.0.1"]}]"#, #""interfaces": [{}, {}]"#, #""firewall": ["tcp:70000"]"#,
+            #""cloudInit": {"keys": ["-----BEGIN"]}"#, #""cloudInit": {"user": "a b"}"#, #""cloudInit": {"userData": "packages: []"}"#,
+            #""cloudInit": {"nameServers": ["dns"]}"#, #""cloudInit": {}, "noCloudInit": true"#, #""networks": ["shop,script=x"]"#,
+        ])
+    func refusesEarly(values: String) async throws {
+        let before = await scene.gateway.state
+
+        let answer = try await scene.send("POST", "/v1/vms", #"{"name": "a", "template": "base", \#(values)}"#)
+
+        #expect(answer.status == 400, "\(answer.text)")
+        #expect(await scene.gateway.state.machines.count == before.machines.count)
+    }
+
+    @Test("a clone gets its own address and host name, and copies of the other settings")
+    func clones() async throws {
+        let settings =
+            ##""cloudInit": {"user": "anna", "userData": "#!/bin/sh"}, "firewall": ["tcp:22"], "interfaces": [{"trusted": true}]"##
+        try await storage.end(
+            try await storage.createMachine(#"{"name": "a", "template": "base", "networks": ["shop"], \#(settings)}"#).task)
+
+        let clone = try await scene.send("POST", "/v1/vms/a/clone", #"{"name": "b"}"#, as: "ulla").document(MachineCreatedDocument.self)
+
+        #expect(clone.machine.addresses == ["10.0.20.51"] && clone.machine.firewall == ["tcp:22"])
+        #expect(clone.machine.interfaces?.first?.filter == "protected" && clone.notes?.count == 1)
+        #expect(clone.machine.cloudInit == CloudInitDocument(hostName: "b", user: "anna", keys: [], nameServers: [], userDataBytes: 9))
+    }
+
+    @Test("an edit and another device keep the addresses, and `vlan=` selects its network")
+    func keepsAddresses() async throws {
+        _ = try await storage.createMachine(#"{"configuration": "name = 'a'\nmemory = 64\nvif = ['vlan=20']"}"#, as: "ulla")
+
+        _ = try await scene.send("POST", "/v1/vms/a/interfaces", #"{"interface": "bridge=shop"}"#, as: "ulla")
+        _ = try await scene.send("PATCH", "/v1/vms/a", #"{"description": "x"}"#, as: "ulla")
+        #expect(try await machine("a").requirements.heldAddresses.map(\.address.description) == ["10.0.20.50", "10.0.20.51"])
+        let left = try await scene.send("DELETE", "/v1/vms/a/interfaces/0", as: "ulla").document(MachineDocument.self)
+
+        #expect(left.addresses == ["10.0.20.51"] && left.notes == nil)
+    }
+
+    @Test("user data is in no answer, no event and no history")
+    func keepsUserDataSecret() async throws {
+        let first = await scene.gateway.state.appliedIndex
+        let made = try await scene.send(
+            "POST", "/v1/vms", ##"{"name": "a", "template": "base", "cloudInit": {"userData": "#!x hunter2"}}"##)
+        let changed = try await scene.send("PATCH", "/v1/vms/a/cloud-init", ##"{"userData": "#!x hunter23"}"##)
+        var answers = [made, changed]
+
+        for path in ["/v1/vms/a", "/v1/vms", "/v1/events", "/v1/pool/state", "/v1/pool/diff?from=\(first)"] {
+            answers.append(try await scene.send("GET", path))
+        }
+
+        #expect(try await machine("a").cloudInit?.userData == Array("#!x hunter23".utf8))
+        for answer in answers { #expect(answer.status < 300 && !answer.text.contains("hunter2"), "\(answer.text)") }
+    }
+
+    @Test("a user sees neither the servers' bridges nor the networks of other groups, and cannot check or change one")
+    func hidesNetworks() async throws {
+        _ = try await scene.send("POST", "/v1/networks", #"{"name": "db", "kind": "private"}"#)
+
+        for (account, names) in [("admin", ["db", "shop", "xenbr0"]), ("ulla", ["shop"])] {
+            #expect(
+                try await scene.send("GET", "/v1/networks", as: account).document(Page<NetworkDocument>.self).elements.map(\.name) == names)
+        }
+        #expect(try await scene.send("GET", "/v1/networks/db", as: "ulla").status == 404)
+        #expect(try await scene.send("POST", "/v1/networks/shop/check", as: "ulla").status == 403)
+        #expect(try await scene.send("PATCH", "/v1/networks/shop", #"{"everyone": true}"#, as: "ulla").status == 403)
+    }
+
+    @Test("a restored machine gets its address back only if that is free, and a copy never does")
+    func restoresSettings() async throws {
+        _ = try await storage.createMachine(##"{"name": "a", "template": "base", "networks": ["shop"], "cloudInit": {"userData": "#!x"}}"##)
+        let original = try await machine("a")
+        func restored(isCopy: Bool) async throws -> MachineDefinition {
+            let name = try #require(VirtualMachineName("b"))
+            var definition = MachineDefinition(
+                name: name, uuid: original.uuid, configuration: "", requirements: original.requirements, preferredServers: [])
+            definition.requirements.interfaces[0].settings = InterfaceSettings()
+            let state = PoolView(await scene.gateway.state, seenBy: .everything)
+            let saved = SavedGuest(original, withSecrets: true)
+            try NewGuest(saved, for: name, definition.requirements.interfaces, isCopy: isCopy, isAdministrator: false, state).complete(
+                &definition)
+            return definition
+        }
+
+        #expect(try await restored(isCopy: false).requirements.heldAddresses == [])
+        _ = try await scene.send("PATCH", "/v1/vms/a/interfaces/0", #"{"addresses": ["10.0.20.60"]}"#)
+        let (same, copy) = (try await restored(isCopy: false), try await restored(isCopy: true))
+
+        #expect(same.requirements == original.requirements && same.cloudInit == original.cloudInit)
+        #expect(copy.requirements.heldAddresses == [] && copy.cloudInit?.hostName == "b" && copy.cloudInit?.userData == Array("#!x".utf8))
+    }
+
+    @Test("the check names the one server that hears nobody, and tells a small MTU from a missing VLAN")
+    func judgesProbes() throws {
+        let network = Network(id: NetworkID(1), name: try #require(NetworkName("db")), kind: .private)
+        func findings(small: [String: [String]], large: [String: [String]]) -> [String] {
+            let heard = Dictionary(
+                uniqueKeysWithValues: small.map { ($0.key, NetworkProbeDocument(small: $0.value, large: large[$0.key] ?? [])) })
+            return NetworkVerdict(network, servers: ["s1", "s2", "s3"], heard: heard).findings
+        }
+        let (all, without) = (["s1": ["s2", "s3"], "s2": ["s1", "s3"], "s3": ["s1", "s2"]], ["s1": ["s2"], "s2": ["s1"], "s3": []])
+
+        #expect(findings(small: all, large: all) == [])
+        #expect(
+            findings(small: without, large: without).map { [$0.contains("s3"), $0.contains("s1"), $0.contains("4789")] } == [
+                [true, false, true]
+            ])
+        #expect(findings(small: all, large: without).map { [$0.contains("s3"), $0.contains("1500")] } == [[true, true]])
+    }
+}

@@ -1,0 +1,169 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@Suite("Networks and the addresses of interfaces") struct NetworkTests {
+    private var pool: TwoGroups
+    private let shop: NetworkName
+
+    /// The network `shop` is for the group of that name. It gives out 10.0.20.1 to .5, and has the gateway .1.
+    init() throws {
+        (pool, shop) = (try TwoGroups(), try #require(NetworkName("shop")))
+        let bridges = ["xenbr0", "shop"].map { NetworkBridge(name: $0, cards: ["eth0"]) }
+        pool.scene.open(PoolScene.one, format: NetworkLimits.format)
+        pool.scene.apply(.raiseFormat(version: NetworkLimits.format), by: .master(PoolScene.one))
+        var change = NetworkChange()
+        (change.ranges, change.gateways) = ([try #require(AddressRange("10.0.20.1-5/24"))], [try #require(IPAddress("10.0.20.1"))])
+        change.groups.added = [.numbered(pool.shop)]
+        try #require(
+            pool.scene.apply(.network(.create(shop, .vlan(20, uplink: try #require(NetworkName("xenbr0"))), change))) == .done(.none))
+        pool.scene.open(PoolScene.one, facts: PoolScene.facts().offering(bridges, except: []), format: NetworkLimits.format)
+    }
+
+    private static func interface(_ bridge: String = "shop", _ address: String? = nil) -> InterfaceRequirement {
+        var interface = InterfaceRequirement(bridge: bridge, rate: InterfaceRequirement.defaultRate)
+        interface.settings.addresses = [address.flatMap { StaticAddress($0) }].compactMap(\.self)
+        return interface
+    }
+
+    @discardableResult
+    private mutating func create(_ name: String, _ interfaces: InterfaceRequirement..., by principal: Principal? = nil) throws
+        -> CommandOutcome
+    {
+        pool.scene.apply(.createMachine(try PoolScene.definition(name, interfaces: interfaces)), by: principal ?? pool.sara)
+    }
+
+    private func machine(_ name: String) throws -> VirtualMachine {
+        try #require(VirtualMachineName(name).flatMap(pool.scene.state.machine))
+    }
+    private func addresses(_ name: String) throws -> [String] { try machine(name).requirements.heldAddresses.map(\.address.description) }
+
+    private mutating func change(_ name: String, by principal: Principal? = nil, _ edit: (inout InterfaceChange) -> Void) throws
+        -> CommandOutcome
+    {
+        var change = InterfaceChange(of: try #require(try machine(name).requirements.interfaces.first?.address))
+        edit(&change)
+        return pool.scene.apply(.machine(.numbered(try machine(name).id), .guest(.changeInterface(change))), by: principal ?? pool.sara)
+    }
+
+    @Test("each interface gets its own address, never the gateway, and the one that has been free longest")
+    mutating func givesOutAddresses() throws {
+        try create("a", Self.interface(), Self.interface("shop", "10.0.20.2"))
+        try create("b", Self.interface())
+        #expect(try addresses("a") == ["10.0.20.3", "10.0.20.2"] && (try addresses("b")) == ["10.0.20.4"])
+
+        for name in ["b", "a"] { pool.scene.apply(.deleteMachine(try machine(name).id)) }
+        pool.scene.state = try PoolState(restoring: pool.scene.state.parts)
+        try create("c", Self.interface(), Self.interface(), Self.interface())
+
+        #expect(try addresses("c") == ["10.0.20.5", "10.0.20.4", "10.0.20.3"])
+        expectRefused(try create("d", Self.interface(), Self.interface()), .networkConflict)
+        #expect(pool.scene.state.inconsistency == nil)
+    }
+
+    @Test("an interface that is being attached holds its address, and a failed attachment gives it back")
+    mutating func holdsDuringAttachment() throws {
+        try create("a")
+        let id = try machine("a").id
+        try pool.scene.start(id)
+        pool.scene.observe(id, .running)
+        let change = DeviceChange(
+            DeviceOperation(.attachInterface, device: "new", element: "bridge=shop"),
+            basis: PoolState.digest(ofConfiguration: try machine("a").configuration), configuration: "", interfaces: [Self.interface()],
+            disks: try machine("a").requirements.disks, hostSettings: [])
+        let task = try pool.scene.task(pool.scene.apply(.changeDevice(id, change), by: pool.sara))
+
+        expectRefused(try create("b", Self.interface("shop", "10.0.20.2")), .networkConflict)
+        pool.scene.observe(id, .failed(task, cause: .foreign("no")))
+        try create("b", Self.interface("shop", "10.0.20.2"))
+
+        #expect(try addresses("a") == [] && (try addresses("b")) == ["10.0.20.2"] && pool.scene.state.inconsistency == nil)
+    }
+
+    @Test("users get only the networks of the machine's group, under any name, and cannot carry one to another group")
+    mutating func keepsGroupsApart() throws {
+        var tagged = Self.interface("xenbr0")
+        tagged.vlan = 20
+        let both = try pool.scene.createAccount("bo", groups: [pool.shop, pool.lab]).principal
+
+        for interface in [Self.interface(), tagged, Self.interface("xenbr0")] {
+            expectRefused(try create("x", interface, by: pool.leo), .networkNotFound)
+        }
+        expectRefused(try create("x", Self.interface("ovmbr1"), by: PoolScene.root), .invalidValue)
+        try create("a", tagged)
+
+        #expect(try machine("a").requirements.interfaces.map(\.bridge) == ["shop"] && (try addresses("a")) == ["10.0.20.2"])
+        expectRefused(
+            pool.scene.apply(.machine(.numbered(try machine("a").id), .assign(owner: nil, group: .numbered(pool.lab))), by: both),
+            .networkNotFound)
+        tagged.vlan = 21
+        expectRefused(try create("y", tagged, by: PoolScene.root), .networkNotFound)
+        expectRefused(pool.scene.apply(.network(.delete(shop))), .networkConflict)
+        expectRefused(pool.scene.apply(.network(.delete(shop)), by: pool.sara), .notAllowed)
+    }
+
+    @Test("a user cannot take the address of a gateway, a server or another group, and cannot trust an interface")
+    mutating func guardsAddresses() throws {
+        try create("a", Self.interface())
+        try create("b", Self.interface())
+        try create("foreign", Self.interface("shop", "10.0.20.5"), by: PoolScene.root)
+        let wishes: [(String, PoolRefusalType)] = [
+            ("10.0.20.1", .networkConflict), ("10.0.20.5", .networkConflict), ("10.0.20.77", .administratorNeeded),
+        ]
+
+        for (text, type) in wishes {
+            let address = try #require(IPAddress(text))
+            expectRefused(try change("a") { $0.addresses = [StaticAddress(address)] }, type)
+            expectRefused(try change("a") { $0.sharedAddresses.added = [address] }, type)
+        }
+        expectRefused(try change("a") { $0.isTrusted = true }, .administratorNeeded)
+        expectRefused(try create("c", Self.interface("shop", "10.0.0.1/24"), by: PoolScene.root), .networkConflict)
+        let ofB = try #require(IPAddress("10.0.20.3"))
+        expectRefused(try change("a") { $0.addresses = [StaticAddress(ofB)] }, .networkConflict)
+        #expect(try change("a") { $0.sharedAddresses.added = [ofB] } == .done(.none))
+    }
+
+    @Test("both names of an existing bridge are one network")
+    mutating func knowsBothNames() throws {
+        try create("a", Self.interface("xenbr0", "10.5.0.1/24"), by: PoolScene.root)
+        var change = NetworkChange()
+        change.ranges = [try #require(AddressRange("10.5.0.0/24"))]
+        let (lan, bridge) = (try #require(NetworkName("lan")), try #require(NetworkName("xenbr0")))
+        pool.scene.apply(.network(.create(lan, .bridge(bridge), change)))
+
+        try create("b", Self.interface("lan"), Self.interface("xenbr0"), by: PoolScene.root)
+
+        #expect(try addresses("b") == ["10.5.0.2", "10.5.0.3"])
+        expectRefused(pool.scene.apply(.network(.create(bridge, .private, NetworkChange()))), .networkConflict)
+    }
+
+    @Test("one group leaves addresses of a shared range for the others")
+    mutating func sharesRange() throws {
+        var change = NetworkChange()
+        change.isForEveryone = true
+        pool.scene.apply(.network(.change(shop, change)))
+
+        for name in ["a", "b", "c", "d"] { try create(name, Self.interface()) }
+        try create("other", Self.interface(), by: pool.leo)
+
+        #expect(try addresses("other").count == 1)
+    }
+
+    @Test("only the server of a machine reports its ports, and a report gives it no new version and no event")
+    mutating func takesReports() throws {
+        try create("a", Self.interface())
+        let port = PortObservation(
+            address: try #require(try machine("a").requirements.interfaces[0].address), isFiltered: true, dropped: [.macAddress])
+        let report = PoolCommand.network(.report(server: PoolScene.one, [port], restoredFilters: 0))
+        pool.scene.apply(report, by: .server(PoolScene.one))
+        #expect(try machine("a").ports == [])
+        try pool.scene.start(try machine("a").id)
+        let (version, events) = (try machine("a").changedAt, pool.scene.state.parts.events.count)
+
+        expectRefused(pool.scene.apply(report), .notAllowed)
+        pool.scene.apply(report, by: .server(PoolScene.one))
+
+        #expect(try machine("a").ports == [port] && (try machine("a").changedAt) == version)
+        #expect(pool.scene.state.parts.events.count == events)
+    }
+}

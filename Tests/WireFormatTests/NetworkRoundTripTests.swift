@@ -1,0 +1,77 @@
+import AgentCore
+import PoolModel
+import PoolStateMachine
+import RaftCore
+import Testing
+import WireFormat
+
+@Suite("Networks are the same after decoding") struct NetworkRoundTripTests {
+    private let name: NetworkName
+    private let (address, rule, range): (IPAddress, FirewallRule, AddressRange)
+    private var definition: MachineDefinition
+    private let port: PortObservation
+
+    init() throws {
+        (name, address) = (try #require(NetworkName("shop")), try #require(IPAddress("fd00::1")))
+        (rule, range) = (try #require(FirewallRule("udp:1-9:10.0.0.0/8")), try #require(AddressRange("fd00::5-9/64")))
+        var interface = InterfaceRequirement(bridge: "shop", rate: .zero, address: 2)
+        interface.settings = InterfaceSettings(
+            addresses: [StaticAddress(address, prefixLength: 64, gateway: address)], sharedAddresses: [address], isTrusted: true)
+        definition = MachineDefinition(
+            name: try #require(VirtualMachineName("networked")), uuid: UniqueIdentifier(high: 43, low: 43), configuration: "",
+            requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(1), virtualCPUs: 1, interfaces: [interface]),
+            preferredServers: [])
+        var settings = CloudInit(hostName: "a")
+        (settings.user, settings.keys, settings.nameServers, settings.userData) = ("b", ["c"], [address], [0, 255])
+        (definition.cloudInit, definition.firewall) = (settings, [rule])
+        port = PortObservation(address: 2, isFiltered: true, seen: [address], dropped: Forgery.allCases)
+    }
+
+    @Test("every command, and each needs the format of networks")
+    mutating func commands() throws {
+        var (change, interface, settings) = (NetworkChange(), InterfaceChange(of: 2), CloudInitChange())
+        (change.mtu, change.isForEveryone, change.ranges, change.gateways, change.nameServers) = (9_000, false, [range], [], [address])
+        (change.groups.removed, change.firewall) = ([.numbered(GroupID(3))], ListChange(clears: true, added: [rule], removed: [rule]))
+        (interface.addresses, interface.sharedAddresses.added, interface.isTrusted) = ([], [address], false)
+        (settings.keys, settings.userData) = ([], [])
+        definition.requirements.interfaces[0].vlan = 20
+        let requests: [GuestRequest] = [
+            .changeInterface(interface), .changeInterface(InterfaceChange(of: 2)), .changeFirewall(change.firewall), .changeCloudInit(nil),
+            .changeCloudInit(settings), .changeCloudInit(CloudInitChange()),
+        ]
+        let networks: [NetworkCommand] = [
+            .create(name, .private, NetworkChange()), .create(name, .bridge(name), change),
+            .create(name, .vlan(4_094, uplink: name), change),
+            .change(name, change), .delete(name), .report(server: ServerID(1), [port], restoredFilters: 3),
+        ]
+        let others: [PoolCommand] = [
+            .createMachine(definition), .account(.named("a"), .changeKeys(ListChange(added: ["a"], removed: ["b"]))),
+        ]
+
+        for command in others + networks.map(PoolCommand.network) + requests.map({ .machine(.named(definition.name), .guest($0)) }) {
+            let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: .zero)
+            let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft, "\(command)")
+            #expect(command.minimumFormat == NetworkLimits.format, "\(command)")
+        }
+    }
+
+    @Test("the state")
+    func state() throws {
+        var parts = try WireRoundTripTests.busyState().parts
+        var network = Network(id: NetworkID(4), name: name, kind: .vlan(20, uplink: name))
+        (network.groups, network.isForEveryone, network.ranges, network.changedAt) = ([GroupID(3)], true, [range], LogIndex(9))
+        (network.ranges[0].gateway, network.nameServers, network.firewall) = (address, [address], [rule])
+        (parts.networks, parts.releasedAddresses) = (NetworkTable([network], nextNumber: 7), [HeldAddress(address, in: "gone")])
+        var machine = VirtualMachine(id: VirtualMachineID(parts.nextMachine), definition, preferredServers: [])
+        (machine.ports, machine.portsChangedAt) = ([port], LogIndex(8))
+        parts.machines.append(machine)
+        parts.nextMachine += 1
+        parts.accounts[0].keys = ["a"]
+        parts.servers[0].facts = WireSamples.facts.offering([], except: [NetworkFault(network: name, cause: "No.")])
+        let state = try PoolState(restoring: parts)
+
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).parts == state.parts)
+    }
+}
