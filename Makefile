@@ -138,6 +138,11 @@ test-cloud-init: deps ## Boot Debian's cloud-init with our seed images in QEMU (
 	$(BUILD_TESTS)
 	for release in $(RELEASES); do Tests/CloudInit/test.sh $$release swift test --skip-build --filter writeGuestSeeds || exit; done
 
+.PHONY: test-ansible
+test-ansible: release ## Test Deploy/ansible with ansible-core and a demonstration pool
+	@Deploy/install-packages.sh ansible
+	Tests/Ansible/test.py $(OVM)
+
 .PHONY: test-backup
 test-backup: deps ## Test backups with a real SSH server, a real S3 server with object lock, and two versions of restic (as root)
 	@Deploy/install-packages.sh backup

@@ -21,6 +21,8 @@ case $purpose in
   pages) packages=(python3-pip) ;;
   # For `make test-web-types`.
   types) packages=(node-typescript python3) ;;
+  # For `make test-ansible`.
+  ansible) packages=(ansible-core python3) ;;
   # For `make test-model`. Spin writes a C program for each check.
   model) packages=(spin gcc libc6-dev) ;;
   # For `make package`. mmdebstrap fetches the Xen headers of the other release.
@@ -42,7 +44,7 @@ case $purpose in
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types model package servers cloud-init laboratory benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package servers cloud-init laboratory benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

@@ -37,6 +37,10 @@ common_files() {
   for file in $(find docs -type f) CHANGELOG.md SECURITY.md Deploy/prometheus/ovm{,-alerts}.yml; do
     put "usr/share/doc/ovm/$file" <"$file"
   done
+  # Debian's Ansible and the one from PyPI both search this folder.
+  for file in $(find Deploy/ansible -type f -not -name '*.pyc'); do
+    put "usr/share/ansible/collections/${file#Deploy/ansible/}" <"$file"
+  done
   put "usr/share/doc/$package/copyright" <Deploy/debian/copyright
   printf '%s (%s) stable; urgency=medium\n\n  * See /usr/share/doc/ovm/CHANGELOG.md.\n\n -- %s  %s\n' \
     ovm "$version" "$maintainer" "$(date -Ru -d "@$SOURCE_DATE_EPOCH")" | gzip -9n | put "usr/share/doc/$package/changelog.gz"

@@ -65,14 +65,35 @@ struct DeviceTests {
         try await scene.agent().prepare([guest(1, on: "ovmbr7"), router])
         let (victim, neighbor) = (try await scene.attach("vif1.0", guest(1, on: "ovmbr7")), try await scene.attach("vif2.0", router))
         let (wire, inner) = (try await scene.wire(), Frames(source: 0x0200_0000_0009).arp("10.0.0.19"))
-        func arrives(through port: Tap, from source: String) -> Bool {
+        func arrives(through port: Tap, from source: String, tags: [Int] = []) -> Bool {
             let outer = Frames(source: router.address, target: 0x0200_0000_0101)
-            port.send(outer.packet(source, to: "10.0.0.1", 17, Frames.udp(5, 4_789, [8, 0, 0, 0, 0, 0, 7, 0] + inner)))
+            let frame = outer.packet(source, to: "10.0.0.1", 17, Frames.udp(5, 4_789, [8, 0, 0, 0, 0, 0, 7, 0] + inner))
+            port.send(tags.reduce(frame) { Frames.tagged($0, $1, tag: 0) })
             return victim.frames().contains(inner)
         }
 
         #expect(arrives(through: wire, from: "10.0.0.2"))
         #expect(!arrives(through: wire, from: "10.0.0.3") && !arrives(through: neighbor, from: "10.0.0.2"))
+        for tags in [[0x8100], [0x88A8], [0x8100, 0x8100], [0x88A8, 0x8100], [0x8100, 0x88A8], [0x8100, 0x8100, 0x8100]] {
+            #expect(!arrives(through: neighbor, from: "10.0.0.2", tags: tags), "\(tags)")
+        }
+        #expect(neighbor.reaches(wire, with: Frames.tagged(inner)))
+    }
+
+    @Test("a guest cannot hide the port of the tunnels in the fragments of a member")
+    func guardsAgainstFragments() async throws {
+        let scene = try await Scene()
+        var router = guest(1)
+        router.isTrusted = true
+        try await scene.run("ip address add fd00::1/64 dev lan nodad")
+        _ = await scene.agent().keep(plan([try network(7, .private)], own: "fd00::1", peers: ["fd00::2"]))
+        try await scene.agent().prepare([router])
+        let (port, wire) = (try await scene.attach("vif1.0", router), try await scene.wire())
+
+        for (source, passes) in ["fd00::2": false, "fd00::3": true] {
+            let frame = Frames().packet(source, 44, [60, 0, 0, 1, 0, 0, 0, 1, 17, 0, 1, 4, 0, 0, 0, 0])
+            #expect(port.reaches(wire, with: frame) == passes, "\(source)")
+        }
     }
 
     @Test("the name of a peer is resolved, and a name without an address leaves the tunnel as it is")

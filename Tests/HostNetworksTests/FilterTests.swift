@@ -9,9 +9,12 @@ struct FilterTests {
     private static let own = Frames()
     private static let other: UInt64 = 0x0200_0000_0002
     private static let advertisement = [134] + Frames.zeros(15)
+    private static let random = "fe80::9c41:7e02:b3d5:16a8"
+    private static let foreign = "fe80::216:3eff:fe00:2"
+    private static let firstFragment = [6, 0, 0, 1, 0, 0, 0, 1] + Frames.tcp(443) + Frames.zeros(604)
 
     private static let legal: [String: [UInt8]] = [
-        "ARP": own.arp("10.0.0.11"), "ARP probe": own.arp("0.0.0.0"), "shared address": own.arp("10.0.0.50"),
+        "ARP": own.arp("10.0.0.11"), "ARP probe": own.arp("0.0.0.0", about: "10.0.0.11"), "shared address": own.arp("10.0.0.50"),
         "TCP": own.packet("10.0.0.11", 6, Frames.tcp(80)), "TCP 6": own.packet("fd00::11", 6, Frames.tcp(80)),
         "UDP": own.packet("10.0.0.11", 17, Frames.udp(5, 53)), "UDP 6": own.packet("fd00::11", 17, Frames.udp(5, 53)),
         "ping": own.packet("10.0.0.11", 1, [8] + Frames.zeros(7)), "ping 6": own.packet("fe80::ff:fe00:1", 58, [128] + Frames.zeros(7)),
@@ -23,6 +26,11 @@ struct FilterTests {
         "advertisement": own.neighbor(136, macs: [own.source]), "short advertisement": own.neighbor(136),
         "router solicitation": own.packet("fe80::ff:fe00:1", 58, [133] + Frames.zeros(7) + [1, 1] + own.source.macBytes),
         "listener report": own.packet("::", 0, [58, 0, 5, 2, 0, 0, 1, 0, 143] + Frames.zeros(7), hops: 1),
+        "first fragment 6": own.packet("fd00::11", 44, firstFragment, hops: 64),
+        "random link-local": own.neighbor(136, from: random, about: random, macs: [own.source]),
+        "detection of a random link-local": own.neighbor(135, from: "::", about: random),
+        "detection of the link-local": own.neighbor(135, from: "::", about: "fe80::ff:fe00:1"),
+        "TCP from a random link-local": own.packet(random, 6, Frames.tcp(80)),
     ]
 
     private static let forged: [String: [UInt8]] = [
@@ -45,6 +53,11 @@ struct FilterTests {
         "fragment with half a header": own.packet("fd00::11", 44, [60, 0, 0, 1, 0, 0, 0, 1, 60, 9, 1, 4, 0, 0, 0, 0], hops: 64),
         "target": own.neighbor(136, about: "fd00::12", macs: [own.source]), "MAC in advertisement": own.neighbor(136, macs: [other]),
         "MAC in solicitation": own.neighbor(135, macs: [other]), "second option": own.neighbor(135, macs: [own.source, other]),
+        "ARP probe": own.arp("0.0.0.0", about: "10.0.0.12"), "duplicate detection": own.neighbor(135, from: "::", about: "fd00::12"),
+        "foreign link-local": own.packet(foreign, 6, Frames.tcp(80)), "foreign target": own.neighbor(136, about: foreign),
+        "detection of a foreign link-local": own.neighbor(135, from: "::", about: foreign),
+        "foreign link-local in a fragment": own.packet(foreign, 44, [17, 0, 1, 0, 0, 0, 0, 1] + Frames.zeros(8), hops: 64),
+        "router as target": own.neighbor(136, from: random, about: "fe80::1"),
     ]
 
     @Test("legal frames reach everybody, and forged frames reach nobody", arguments: ["vif1.0", "vif1.0-emu"])
@@ -90,6 +103,55 @@ struct FilterTests {
         for (address, passes) in ["fd00::": true, "fd00::1": false, "fd00::ff": false, "fd00::1:1": true, "2001:db8::2": true] {
             #expect(sender.reaches(wire, with: Self.own.packet(address, 6, Frames.tcp(80))) == passes, "\(address)")
             #expect(sender.reaches(wire, with: Self.own.neighbor(136, from: "fe80::9", about: address)) == passes, "\(address)")
+        }
+    }
+
+    @Test("no guest sends from a mapped address, a multicast address or that of a gateway", arguments: [false, true], [false, true])
+    func forbidsSpecialSources(hasAddress: Bool, hasGateway: Bool) async throws {
+        let scene = try await Scene()
+        var filter = guest(1)
+        (filter.own, filter.shared) = (hasAddress ? filter.own : [], [ip(Self.foreign)])
+        filter.forbidden = hasGateway ? [ip(Self.random)...ip(Self.random)] : []
+        try await scene.agent().prepare([filter])
+        let (sender, wire) = (try await scene.attach("vif1.0", filter), try await scene.wire())
+
+        let special = ["::ffff:a00:1", "::", "::1", "ff02::1", "224.0.0.1"].map { ($0, false) }
+        for (address, passes) in special + [(Self.random, !hasGateway), (Self.foreign, true), ("fd00::11", true), ("10.0.0.11", true)] {
+            #expect(sender.reaches(wire, with: Self.own.packet(address, 6, Frames.tcp(80))) == passes, "\(address)")
+            #expect(sender.reaches(wire, with: Self.own.packet(address, 17, Frames.udp(5, 53))) == passes, "\(address)")
+        }
+        for frame in ["duplicate detection", "listener report", "ARP probe", "DHCP"].compactMap({ Self.legal[$0] }) {
+            #expect(sender.reaches(wire, with: frame))
+        }
+    }
+
+    @Test("a first fragment cannot show a false header in its padding")
+    func dropsCutFragments() async throws {
+        let scene = try await Scene()
+        let filter = guest(1, firewall: ["tcp:443"])
+        try await scene.agent().prepare([filter])
+        let (port, wire) = (try await scene.attach("vif1.0", filter), try await scene.wire())
+        let outside = Frames(source: Self.other)
+        // The module br_netfilter would remove the padding.
+        try await scene.run("for file in /proc/sys/net/bridge/*-call-ip6tables; do [ ! -e $file ] || echo 0 > $file; done")
+
+        for (name, frame) in Self.own.cutFragments(from: "fd00::11") { #expect(!port.reaches(wire, with: frame), "\(name)") }
+        for (name, frame) in outside.cutFragments(from: "fd00::12") { #expect(!wire.reaches(port, with: frame), "\(name)") }
+        #expect(wire.reaches(port, with: outside.packet("fd00::12", 44, Self.firstFragment)))
+    }
+
+    @Test("answers from an open port take no room in the sets of flows", arguments: [false, true])
+    func recordsFewFlows(isTrusted: Bool) async throws {
+        let scene = try await Scene()
+        var filter = guest(1, firewall: ["udp:53", "udp:60-62:10.0.0.0/24", "udp:60-62:fd00::/64", "udp:70:10.1.0.0/16", "tcp:80"])
+        filter.isTrusted = isTrusted
+        try await scene.agent().prepare([filter])
+        let (port, wire) = (try await scene.attach("vif1.0", filter), try await scene.wire())
+
+        for (own, set, dhcp) in [("10.0.0.11", "udp4", 68), ("fd00::11", "udp6", 546)] {
+            for number in [53, 61, dhcp, 70, 80] { #expect(port.reaches(wire, with: Self.own.packet(own, 17, Frames.udp(number, 7)))) }
+
+            #expect(try await scene.run("nft list set netdev ovm_vif1.0 \(set) | grep -oP ' 7 [.] \\K[0-9]+' | sort") == "70\n80")
         }
     }
 

@@ -19,9 +19,9 @@ struct Frames {
 
     func ethernet(_ type: Int, _ payload: [UInt8]) -> [UInt8] { target.macBytes + source.macBytes + Self.word(type) + payload }
 
-    func arp(_ sender: String, mac: UInt64? = nil, length: UInt8 = 6) -> [UInt8] {
+    func arp(_ sender: String, about: String = "10.0.0.99", mac: UInt64? = nil, length: UInt8 = 6) -> [UInt8] {
         let head: [UInt8] = [0, 1, 8, 0, length, 4, 0, 1]
-        return ethernet(0x806, head + (mac ?? source).macBytes + ip(sender).bytes + Self.zeros(6) + ip("10.0.0.99").bytes)
+        return ethernet(0x806, head + (mac ?? source).macBytes + ip(sender).bytes + Self.zeros(6) + ip(about).bytes)
     }
 
     /// - Parameter fragment: the flags and the offset of IPv4.
@@ -34,6 +34,18 @@ struct Frames {
         let sum = stride(from: 0, to: 20, by: 2).reduce(0) { $0 + Int(header[$1]) * 256 + Int(header[$1 + 1]) }
         header[10...11] = Self.word(0xFFFF - sum % 0xFFFF)[...]
         return ethernet(0x800, header + payload)
+    }
+
+    /// First IPv6 fragments that end before the end of their transport header. The padding has the rest of a harmless header.
+    func cutFragments(from: String) -> [String: [UInt8]] {
+        func fragment(_ next: UInt8) -> [UInt8] { [next, 0, 0, 1, 0, 0, 0, 1] }
+        func options(_ next: UInt8) -> [UInt8] { [next, 7, 1, 60] + Self.zeros(60) }
+        let tcp = Self.tcp(80, flags: 0x10)
+        return [
+            "short fragment": packet(from, 44, fragment(6) + tcp[..<8], hops: 64) + tcp[8...],
+            "options in a fragment": packet(from, 44, fragment(60) + options(6), hops: 64) + tcp,
+            "options before a fragment": packet(from, 60, options(44) + fragment(6) + tcp[..<8], hops: 64) + tcp[8...],
+        ]
     }
 
     /// A solicitation (135) or an advertisement (136), with an option for each MAC address.

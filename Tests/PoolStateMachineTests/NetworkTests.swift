@@ -135,6 +135,48 @@ import Testing
 
         #expect(try addresses("b") == ["10.5.0.2", "10.5.0.3"])
         expectRefused(pool.scene.apply(.network(.create(bridge, .private, NetworkChange()))), .networkConflict)
+        expectRefused(pool.scene.apply(.network(.delete(lan))), .networkConflict)
+        pool.scene.apply(.deleteMachine(try machine("b").id))
+        #expect(pool.scene.apply(.network(.delete(lan))) == .done(.none) && (try addresses("a")) == ["10.5.0.1"])
+    }
+
+    @Test("a restored interface keeps what it may have, gets no address that it never had, and shares none with another group")
+    mutating func restoresInterfaces() throws {
+        try create("other", Self.interface("shop", "10.0.20.2"))
+        var (without, taken, free) = (Self.interface(), Self.interface("shop", "10.0.20.2/24"), Self.interface("shop", "10.0.20.3/24"))
+        free.settings.sharedAddresses = ["10.0.20.2", "10.0.20.1", "10.0.20.9"].compactMap { IPAddress($0) }
+        (without.isRestored, taken.isRestored, free.isRestored) = (true, true, true)
+
+        try create("a", without, taken, free, by: PoolScene.root)
+
+        let interfaces = try machine("a").requirements.interfaces
+        #expect(interfaces.map { $0.settings.allAddresses.map(\.description) } == [[], ["10.0.20.4"], ["10.0.20.3", "10.0.20.9"]])
+        #expect(interfaces.differences(from: [without, taken, free].map(\.settings)).includes(.interfaceDiffers(position: "1")))
+        #expect(!interfaces.contains(where: \.isRestored))
+    }
+
+    @Test("another subnet needs its gateway, and present interfaces keep the former one")
+    mutating func changesSubnet() throws {
+        try create("a", Self.interface())
+        var change = NetworkChange()
+        change.ranges = [try #require(AddressRange("10.0.21.0/24"))]
+        expectRefused(pool.scene.apply(.network(.change(shop, change))), .invalidValue)
+        change.gateways = [try #require(IPAddress("10.0.20.2"))]
+        expectRefused(pool.scene.apply(.network(.change(shop, change))), .networkConflict)
+
+        change.gateways = []
+        pool.scene.apply(.network(.change(shop, change)))
+
+        #expect(try machine("a").requirements.interfaces[0].settings.addresses.map(\.gateway?.description) == ["10.0.20.1"])
+    }
+
+    @Test("a server cannot join with the address of a guest")
+    mutating func refusesJoiner() throws {
+        try create("a", Self.interface())
+        let token = try pool.scene.createToken()
+        let request = JoinRequest(token: token, secret: PoolScene.digest(9), server: try PoolScene.newServer(2, address: "10.0.20.2"))
+
+        expectRefused(pool.scene.apply(.join(request), by: .joiner(token)), .networkConflict)
     }
 
     @Test("one group leaves addresses of a shared range for the others")

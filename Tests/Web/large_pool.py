@@ -86,6 +86,10 @@ class ImaginedPool:
                 return found | {"configuration": "", "configurationVersion": "1"}
             case ["vms", name, "tags"]:
                 return {"machine": name, "tags": []}
+            case ["networks"]:
+                return {"networks": []}
+            case ["accounts", _, "ssh-keys"]:
+                return {"keys": []}
         return {"events": [], "through": 1}
 
     def changes(self, since):

@@ -82,7 +82,7 @@ def test_the_bulk_bar_acts_only_on_rows_that_the_filter_shows(tab, running):
     expect(dialog.get_by_role("listitem")).to_have_text(["crm-zdb1", "zdb1"])
     dialog.get_by_role("button", name="Cancel").click()
 
-    page.get_by_placeholder("Name, group or owner").fill("crm-zdb1")
+    page.get_by_placeholder("Name, address or group").fill("crm-zdb1")
     expect(bar.get_by_text("1 selected")).to_be_visible()
     bar.get_by_role("button", name="Pause").click()
     page.get_by_role("dialog", name="Pause crm-zdb1?").get_by_role("button", name="Pause").click()
@@ -192,15 +192,15 @@ vif = [
     screen = tab()
     page = screen.open("vms/note01")
     devices = page.locator(".devices li b")
-    expect(devices).to_have_text(["xvda", "xvdb", "xvdc", "xenbr0"])
+    expect(devices).to_have_text(["xvda", "xvdb", "xvdc", "0: xenbr0"])
     expect(page.get_by_text("note01-old.img")).to_have_count(0)
     expect(page.get_by_role("button", name="Insert")).to_be_visible()
 
     page.get_by_role("button", name="Detach xvdb").click()
     expect(page.get_by_role("dialog")).to_contain_text("/OVS/note01-data.img")
     page.get_by_role("dialog").get_by_role("button", name="Detach").click()
-    expect(devices).to_have_text(["xvda", "xvdc", "xenbr0"])
-    page.get_by_role("button", name="Detach interface 1").click()
+    expect(devices).to_have_text(["xvda", "xvdc", "0: xenbr0"])
+    page.get_by_role("button", name="Detach interface 0").click()
     page.get_by_role("dialog").get_by_role("button", name="Detach").click()
     expect(devices).to_have_text(["xvda", "xvdc"])
 

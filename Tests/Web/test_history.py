@@ -88,7 +88,7 @@ def test_the_slider_opens_at_the_present_moment_before_the_server_answers(tab, p
     page.get_by_role("button", name="Go to an earlier moment").click()
     expect(page.locator(".time-bar[aria-busy=false]")).to_be_visible()
     page.get_by_role("link", name="Machines", exact=True).click()
-    page.get_by_placeholder("Name, group or owner").fill("slider")
+    page.get_by_placeholder("Name, address or group").fill("slider")
     pool.run("vm", "create", "slider-late", "--memory", "64M")
     created = page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
     eventually(lambda: int(page.get_by_label("Entry of the log").get_attribute("max")) >= created)

@@ -136,14 +136,14 @@ def test_many_machines_at_once_and_the_refused_one_stays_selected(tab, pool):
 def test_the_url_holds_the_filters(tab):
     screen = tab()
     page = screen.open("vms")
-    page.get_by_placeholder("Name, group or owner").fill("er")
+    page.get_by_placeholder("Name, address or group").fill("er")
     page.get_by_role("columnheader", name="Memory").get_by_role("button").click()
     expect(page.locator(".rows-body [role=row]")).to_have_count(2)
     again = screen.open(page.url.split("/ui/")[1])
     expect(again.locator(".cell-name")).to_have_text(["edge-router", "erp-db01"])
     page.get_by_role("link", name="erp-db01").click()
     page.go_back()
-    expect(page.get_by_placeholder("Name, group or owner")).to_have_value("er")
+    expect(page.get_by_placeholder("Name, address or group")).to_have_value("er")
     screen.check()
 
 

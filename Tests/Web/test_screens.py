@@ -7,14 +7,14 @@ from playwright.sync_api import expect
 
 SCREENS = ["", "rehearsal", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "vms/new", "vms/new?from=config",
            "servers", "servers?tab=rules", "servers/bravo", "servers/bravo?tab=hardware", "tasks", "history", "history?tab=compare", "people",
-           "people?tab=groups", "people?tab=you", "settings", "alerts", "storage", "licences",
+           "people?tab=groups", "people?tab=you", "settings", "alerts", "storage", "licences", "networks", "networks/shop",
            "backups", "backups?tab=all", "backups?tab=plans", "backups?tab=targets", "vms/web01?tab=backups", "vms?at=21", "nothing/here"]
 LOOKS = {
     "wide": {},
     "phone": {"viewport": {"width": 375, "height": 740}, "has_touch": True, "is_mobile": True},
 }
 # What people do on a phone.
-ON_A_PHONE = ["", "vms", "vms/web01", "vms/new", "servers", "servers/bravo", "tasks", "people", "settings"]
+ON_A_PHONE = ["", "vms", "vms/web01", "vms/new", "servers", "servers/bravo", "tasks", "people", "settings", "networks", "networks/shop"]
 AXE = Axe().axe_script
 RULES = {"resultTypes": ["violations"], "runOnly": ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "best-practice"]}
 # The themes differ only in their colours.
@@ -59,7 +59,7 @@ def test_dialogs(tab):
     steps = {
         "vms/web01": [("button", "Stop"), ("button", "More actions")], "people": [("button", "New account")], "servers/alpha": [("button", "Maintenance")],
         "servers?tab=rules": [("button", "New rule")], "settings": [("button", "Change")], "": [("button", "Search, or run a command")],
-        "vms/web01?tab=devices": [("button", "Attach")],
+        "vms/web01?tab=devices": [("button", "Attach"), ("button", "Open a port")], "networks": [("button", "New network")],
     }
     for path, clicks in steps.items():
         for role, name in clicks:

@@ -23,7 +23,8 @@ def test_the_imagined_pool_follows_the_api():
     pool = large_pool.ImaginedPool(machines=20, changes=10)
     name = pool.lists["machines"][0]["name"]
     checked("GET /v1/session", 200, large_pool.SESSION)
-    for path in "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates".split():
+    paths = "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks"
+    for path in [*paths.split(), "accounts/{name}/ssh-keys"]:
         checked(f"GET /v1/{path}", 200, pool.answer(f"/v1/{path}".format(name=name)))
 
 
@@ -51,11 +52,11 @@ def test_a_machine_from_a_template(browser, imagined):
     page.get_by_role("radio", name="debian12").click()
     page.get_by_label("Name", exact=True).fill("shop01")
     page.get_by_label("Disk", exact=True).fill("40 GB")
-    page.get_by_label("Your SSH keys").fill("ssh-ed25519 AAAA anna")
+    page.get_by_label("SSH keys").fill("ssh-ed25519 AAAA anna")
     page.get_by_role("button", name="Create").click()
     expect(page).to_have_url(imagined.address + "ui/vms/shop01")
     assert sent == [{"name": "shop01", "memoryMiB": 2048, "virtualCPUs": 2, "start": True, "template": "debian12", "disks": [{"sizeMiB": 40960}],
-                     "firstBoot": {"keys": ["ssh-ed25519 AAAA anna"]}}]
+                     "cloudInit": {"keys": ["ssh-ed25519 AAAA anna"]}}]
     context.close()
 
 

@@ -35,6 +35,7 @@ import WireFormat
         (interface.addresses, interface.sharedAddresses.added, interface.isTrusted) = ([], [address], false)
         (settings.keys, settings.userData) = ([], [])
         definition.requirements.interfaces[0].vlan = 20
+        definition.requirements.interfaces[0].isRestored = true
         let requests: [GuestRequest] = [
             .changeInterface(interface), .changeInterface(InterfaceChange(of: 2)), .changeFirewall(change.firewall), .changeCloudInit(nil),
             .changeCloudInit(settings), .changeCloudInit(CloudInitChange()),

@@ -9,6 +9,7 @@
 #   boot.sh freeze|thaw ID    stops or continues the server's only CPU
 #   boot.sh cut|heal A B      cuts or repairs the link between two servers, in both directions
 #   boot.sh isolate|join ID   cuts or repairs all links of one server
+#   boot.sh limit ID VLAN N   the server's switch port drops the frames of this VLAN that have more than N bytes
 #   boot.sh down [ID...]      stops these servers or all, and the switch after the last one
 #   boot.sh erase ID          deletes the disk of a server that is off
 #   boot.sh clock ID          prints how many milliseconds the server's clock is ahead of this machine's
@@ -189,6 +190,7 @@ case ${1:-} in
   thaw) kill -CONT "$(running "${2:?ID}")" ;;
   cut | heal) switch "$1" "${2:?ID}" "${3:?ID}" ;;
   isolate | join) switch "$1" "${2:?ID}" ;;
+  limit) switch limit "${2:?ID}" "${3:?VLAN}" "${4:?BYTES}" ;;
   down)
     shift
     # shellcheck disable=SC2046 # one word for each server
@@ -202,7 +204,7 @@ case ${1:-} in
   clock) "$lab/dom0.sh" "${2:?ID}" lab-clock offset ;;
   ps) show ;;
   *)
-    sed -n '4,15s/^# //p' "$0"
+    sed -n '4,16s/^# //p' "$0"
     exit 2
     ;;
 esac

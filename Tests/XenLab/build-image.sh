@@ -7,18 +7,19 @@
 #
 #   xen, vmlinux     hypervisor and kernel for Domain-0 and the guests; uncompressed, because unpacking is slow in emulation
 #   vmlinuz          the same kernel as in Debian's package, for HVM
-#   dom0.cpio        Domain-0; dom0-hvm.cpio also has the device model and the firmware, and dom0-systemd.cpio systemd and nftables
+#   dom0.cpio        Domain-0; dom0-hvm.cpio also has the device model and the firmware, and dom0-systemd.cpio systemd
 #   dom0-tools.cpio  dom0-hvm.cpio with the programs for backups and for disks that move
 #   guest.cpio.gz    the ramdisk of the tiny guest; see Guest/init. guest-agent.cpio.gz also has qemu-ga and ext4
+#   guest-wire.cpio.gz  the tiny guest with Guest/wire.c and a driver for an emulated card
 set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
-  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd libnftables1
-  restic openssh-client qemu-utils qemu-guest-agent nbd-client)
+  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
+  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu)
 # Dependencies that only installation scripts need. The image uses no file of them.
-unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
+unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
 say() { echo "[$(date +%T)] $*"; }
 
@@ -156,6 +157,8 @@ for program in /usr/bin/{bash,ip,socat,flock,stat,readlink,date,timeout,sha256su
   copy "$program"
 done
 [ -e "$into/usr/sbin/ip" ] || ln -s ../bin/ip "$into/usr/sbin/ip"
+# For the filters of the guests' ports, and for seed images.
+for program in /usr/sbin/nft /usr/bin/xorriso; do copy $program; done
 # The NFS server for guests.sh. The kernel mounts NFS 4 without a helper program.
 for program in exportfs rpc.mountd rpc.nfsd; do copy /usr/sbin/$program; done
 # For the agent's hotplug script, and for storage.sh.
@@ -197,9 +200,9 @@ touch "$into/etc/mtab"
 
 # insmod loads the modules in `order` at boot, because it is much faster than modprobe. modprobe loads the others when they are needed.
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
-  bridge xen-netback xen-blkback loop dm-mod)
+  bridge xen-netback xen-blkback loop dm-mod nf_tables nft_objref nft_meta_bridge)
 on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
-  xen-blkfront nf_tables dm-snapshot dm-mirror nbd fuse)
+  xen-blkfront vxlan dm-snapshot dm-mirror nbd fuse)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name
@@ -227,6 +230,7 @@ mkdir -p "$into"/usr/share/{seabios,qemu/keymaps}
 copy /usr/libexec/xen-qemu-system-i386
 cp -L "$root"/usr/share/seabios/{bios-256k,vgabios-stdvga,vgabios-cirrus}.bin "$into/usr/share/seabios/"
 cp -L "$root"/usr/share/qemu/keymaps/en-us "$into/usr/share/qemu/keymaps/"
+cp -L "$root/usr/lib/ipxe/qemu/efi-e1000.rom" "$into/usr/share/qemu/"
 for name in trace-events-all; do [ ! -e "$root/usr/share/qemu/$name" ] || cp -L "$root/usr/share/qemu/$name" "$into/usr/share/qemu/"; done
 for folder in seabios qemu; do
   for file in "$root/usr/share/$folder"/{linuxboot*,multiboot*,kvmvapic,pvh}.bin; do
@@ -246,13 +250,12 @@ ln -s ../bin/busybox "$into/usr/sbin/modprobe"
 (cd "$into" && find usr/lib -type f) | while read -r file; do [ ! -e "$dom0/$file" ] && [ ! -e "$work/hvm/$file" ] || rm "$into/$file"; done
 { cat "$out/dom0-hvm.cpio"; pack; } > "$out/dom0-tools.cpio"
 
-# ---- systemd and nftables, as another second part. systemd has only these targets, and the units that a test adds.
+# ---- systemd, as another second part. systemd has only these targets, and the units that a test adds.
 
 into=$work/systemd
 units=/usr/lib/systemd/system
 mkdir -p "$into$units" "$into/etc/systemd/system" "$into/usr/lib/x86_64-linux-gnu"
 for program in /usr/lib/systemd/systemd /usr/bin/{systemctl,systemd-sysusers,chrt}; do copy $program; done
-library libnftables.so.1
 for name in sysinit basic multi-user shutdown; do printf '[Unit]\nDefaultDependencies=no\n' > "$into$units/$name.target"; done
 # `systemctl start power-off` stops all units in order, as a shutdown does.
 printf '%s\n' '[Unit]' DefaultDependencies=no Requires=shutdown.target After=shutdown.target '[Service]' \
@@ -274,6 +277,11 @@ for name in xen-netfront xen-blkfront; do strip -g -o "$into/lib/modules/$name.k
 install -m 755 "$lab/Guest/init" "$into/init"
 install -m 755 "$lab/Guest/poweroff" "$lab/Guest/reboot" "$into/usr/sbin/"
 pack | gzip -9n > "$out/guest.cpio.gz"
+
+cp -a "$into" "$work/wire"
+gcc -O2 -static -s -o "$work/wire/usr/bin/wire" "$lab/Guest/wire.c"
+strip -g -o "$work/wire/lib/modules/e1000.ko" "$(module e1000)"
+into=$work/wire pack | gzip -9n > "$out/guest-wire.cpio.gz"
 
 copy /usr/sbin/qemu-ga
 cp "$root/usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2" "$into/lib64/"

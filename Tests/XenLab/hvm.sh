@@ -28,9 +28,8 @@ needs "a pool is created" found
 needs "the first agent starts" 'start_agent 1; pool pool status | grep -q "1 of 1 reachable"'
 # The emulated servers are slow, and lose each other for some seconds while a guest boots. With one voter, the pool keeps its master.
 step "only the first server votes" 'pool pool set --voter-limit 1'
-# The disk is a file, so the device model is started by ovm's own program (DeviceModelLauncher). An emulated network card would
-# need the boot ROMs of Debian's ipxe-qemu, which the image does not have. There is no VNC password, because Debian's qemu-system-xen has no
-# DES and refuses to start with one.
+# The disk is a file, so the device model is started by ovm's own program (DeviceModelLauncher). networks.sh has an emulated network
+# card. There is no VNC password, because Debian's qemu-system-xen has no DES and refuses to start with one.
 needs "HVM: created from a vm.cfg" 'machine hvm hvm "" "serial = \"pty\"
 $([ $RESTRICTED = 1 ] || echo "dm_restrict = 0")
 vnc = 1

@@ -4,10 +4,13 @@
     switch.py serve PORT PIDFILE
     switch.py cut|heal PORT A B
     switch.py isolate|join PORT A
+    switch.py limit PORT A VLAN BYTES
     switch.py ping PORT
 
 Server N sends each frame as one datagram from PORT + N to PORT. QEMU's own multicast network sends every frame back to its sender, and its
 links cannot be cut.
+
+Each port carries all VLANs with their tags. After `limit`, the port of server A drops the frames of that VLAN that have more bytes.
 """
 import os
 import signal
@@ -27,9 +30,11 @@ def serve(port, pid_file):
         file.write(str(os.getpid()))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
 
-    servers, home, cuts = set(), {}, set()
+    servers, home, cuts, limits = set(), {}, set(), {}
 
-    def send(source, target, frame):
+    def send(source, target, vlan, frame):
+        if limits and any(len(frame) > limits.get((end, vlan), LARGEST_FRAME) for end in (source, target)):
+            return
         if target != source and frozenset((source, target)) not in cuts:
             try:
                 wire.sendto(frame, ('127.0.0.1', port + target))
@@ -47,6 +52,8 @@ def serve(port, pid_file):
             cuts.update(frozenset((numbers[0], other)) for other in range(1, LAST_SERVER + 1) if other != numbers[0])
         elif word == 'join':
             cuts.difference_update([cut for cut in cuts if numbers[0] in cut])
+        elif word == 'limit':
+            limits[numbers[0], numbers[1]] = numbers[2]
 
     while True:
         try:
@@ -64,13 +71,14 @@ def serve(port, pid_file):
                 pass
             continue
         servers.add(source)
-        home[frame[6:12]] = source
-        target = home.get(frame[:6])
+        vlan = int.from_bytes(frame[14:16], 'big') & 0xFFF if frame[12:14] == b'\x81\x00' else 0
+        home[vlan, frame[6:12]] = source
+        target = home.get((vlan, frame[:6]))
         if target is not None and not frame[0] & 1:
-            send(source, target, frame)
+            send(source, target, vlan, frame)
         else:
             for server in servers:
-                send(source, server, frame)
+                send(source, server, vlan, frame)
 
 
 def order(word, port, numbers):
@@ -91,7 +99,7 @@ def order(word, port, numbers):
 def main(arguments):
     if len(arguments) == 3 and arguments[0] == 'serve':
         return serve(int(arguments[1]), arguments[2])
-    wanted = {'cut': 2, 'heal': 2, 'isolate': 1, 'join': 1, 'ping': 0}
+    wanted = {'cut': 2, 'heal': 2, 'isolate': 1, 'join': 1, 'limit': 3, 'ping': 0}
     if len(arguments) < 2 or wanted.get(arguments[0]) != len(arguments) - 2:
         print(__doc__, file=sys.stderr)
         return 2

@@ -35,9 +35,18 @@ struct PortRules {
     private func chain(_ name: String, _ rules: [String]) -> [String] { ["chain \(name) {"] + rules.map { " " + $0 } + ["}"] }
     private func hook(_ name: String) -> String { "type filter hook \(name) device \"\(Self.port)\" priority 0; policy drop;" }
 
-    /// Lets the answers to a datagram pass the firewall.
-    private func flow(_ version: IPAddress.Version) -> [String] {
-        hasFirewall ? ["update @udp\(version.rawValue) { \(version.header) daddr . udp dport . udp sport }"] : []
+    /// The verdict for a legal frame that may be a datagram.
+    private var pass: String { hasFirewall ? "goto flows" : "accept" }
+
+    /// Lets the answers to a datagram pass the firewall. An open port needs no flow, and its clients could fill the sets.
+    private var flows: [String] {
+        let updates = IPAddress.Version.allCases.map { "update @udp\($0.rawValue) { \($0.header) daddr . udp dport . udp sport }" }
+        return accepts(filter.firewall.filter { $0.transport == .udp }, peer: "daddr", port: "sport") + updates + ["accept"]
+    }
+
+    /// A first IPv6 fragment must contain its transport header. Otherwise the kernel reads that header from the padding of the frame.
+    private static let cutFragments = ["ip6 nexthdr != 44", "frag nexthdr { 0, 43, 44, 60 }", "ip6 length 0-31"].map {
+        "frag frag-off 0 \($0) drop"
     }
 
     private static let see4 = "arp saddr ip != { 0.0.0.0, 169.254.0.0/16 } update @seen4 { arp saddr ip }"
@@ -45,7 +54,7 @@ struct PortRules {
 
     private var trusted: [String] {
         let first = [hook("ingress"), "\(Self.controlFrames) \(StampedRules.mark)", "meta l4proto tcp accept"]
-        return chain("out", first + [Self.see4, Self.see6] + flow(.v4) + flow(.v6) + ["accept"])
+        return chain("out", first + [Self.see4, Self.see6, pass])
     }
 
     private var untrusted: [String] {
@@ -60,7 +69,9 @@ struct PortRules {
         ]
         let arp = [
             // Other lengths of addresses would move the fields.
-            "@nh,0,48 != 0x000108000604 drop", "arp saddr ether != \(mac) \(drop(.macAddress))", "arp saddr ip 0.0.0.0 accept",
+            "@nh,0,48 != 0x000108000604 drop", "arp saddr ether != \(mac) \(drop(.macAddress))",
+            // A probe for the address of another guest can make that guest give it up (RFC 5227).
+            "arp saddr ip 0.0.0.0 arp daddr ip \(senders(.v4)) accept", "arp saddr ip 0.0.0.0 \(drop(.ipAddress))",
             "arp saddr ip != \(senders(.v4)) \(drop(.ipAddress))", Self.see4, "arp operation { request, reply } accept",
         ]
         return chain("out", out) + chain("out_arp", arp) + chain("out4", out4) + chain("out6", out6) + chain("out_nd", discovery)
@@ -72,30 +83,42 @@ struct PortRules {
             "ip frag-off & 0x1fff != 0 ip saddr \(senders(.v4)) accept",
             "udp dport 68 \(drop(.dhcpAnswer))", "udp sport 67 udp dport 67 \(drop(.dhcpAnswer))",
             "ip saddr 0.0.0.0 ip daddr 255.255.255.255 udp dport 67 accept", "ip saddr 0.0.0.0 ip protocol igmp drop",
-            "ip saddr != \(senders(.v4)) \(drop(.ipAddress))",
-        ] + flow(.v4) + ["udp dport != 68 accept", "meta l4proto != udp accept"]
+            "ip saddr != \(senders(.v4)) \(drop(.ipAddress))", "udp dport != 68 \(pass)", "meta l4proto != udp accept",
+        ]
     }
 
     private var out6: [String] {
-        [
-            "frag frag-off != 0 ip6 saddr \(senders(.v6)) accept",
+        let sources = Self.set(allowedOrRandom) { $0.description }
+        let headers = [
+            // A link-local address with ff:fe in the middle of its identifier belongs to a MAC address.
+            "@nh,152,16 0xfffe ip6 saddr != \(senders(.v6)) \(drop(.ipAddress))", "frag frag-off != 0 ip6 saddr \(sources) accept",
             "udp dport 546 \(drop(.dhcpAnswer))", "udp sport 547 udp dport 547 \(drop(.dhcpAnswer))",
             "icmpv6 type { nd-router-advert, nd-redirect } \(drop(.routerAdvertisement))",
             // Neighbor Discovery needs this hop limit. Fragments and IPsec headers could hide its type (RFC 7113).
             "ip6 hoplimit 255 exthdr frag exists drop", "ip6 hoplimit 255 meta l4proto ah ah nexthdr != { tcp, udp, 112 } drop",
+        ]
+        let rest = [
             "ip6 saddr :: icmpv6 type { nd-neighbor-solicit, mld-listener-report, mld2-listener-report } accept",
-            "ip6 saddr != \(senders(.v6)) \(drop(.ipAddress))",
+            "ip6 saddr != \(sources) \(drop(.ipAddress))",
             "icmpv6 type { nd-router-solicit, nd-neighbor-solicit, nd-neighbor-advert } goto out_nd",
-        ] + flow(.v6) + ["udp dport != 546 accept", "icmpv6 type != nd-router-advert accept", "meta l4proto != { udp, icmpv6 } accept"]
+            "udp dport != 546 \(pass)", "icmpv6 type != nd-router-advert accept", "meta l4proto != { udp, icmpv6 } accept",
+        ]
+        // A solicitation from :: claims its target, so the owner's duplicate address detection would fail (RFC 4862, 5.4.3).
+        return headers + Self.cutFragments + foreignTargets(of: "ip6 saddr :: icmpv6 type nd-neighbor-solicit") + rest
+    }
+
+    /// Drops a message of Neighbor Discovery if the guest may not send from its target.
+    private func foreignTargets(of message: String) -> [String] {
+        [("@th,152,16 0xfffe ", allowed(.v6)), ("", allowedOrRandom)].map { condition, ranges in
+            "\(message) \(condition)@th,64,128 != \(Self.set(ranges) { "0x" + Hexadecimal.encode($0.bytes) }) \(drop(.ipAddress))"
+        }
     }
 
     /// A message may have one option: the guest's own MAC address. nft 1.0.6 has no names for these fields (RFC 4861, 4).
     private var discovery: [String] {
-        let targets = Self.set(allowed(.v6)) { "0x" + Hexadecimal.encode($0.bytes) }
         let own = Hexadecimal.encode(filter.address.macBytes)
-        return [
-            "ip6 nexthdr != icmpv6 drop", "icmpv6 type nd-neighbor-advert @th,64,128 != \(targets) \(drop(.ipAddress))", Self.see6,
-            "icmpv6 type nd-router-solicit ip6 length 8 accept",
+        return ["ip6 nexthdr != icmpv6 drop"] + foreignTargets(of: "icmpv6 type nd-neighbor-advert") + [
+            Self.see6, "icmpv6 type nd-router-solicit ip6 length 8 accept",
             "icmpv6 type nd-router-solicit ip6 length 16 @th,64,64 0x0101\(own) accept",
             "icmpv6 type != nd-router-solicit ip6 length 24 accept",
             "icmpv6 type nd-neighbor-solicit ip6 length 32 @th,192,64 0x0101\(own) accept",
@@ -114,7 +137,7 @@ struct PortRules {
                 "ether daddr != \(mac) ether daddr & 01:00:00:00:00:00 == 00:00:00:00:00:00 drop \(StampedRules.mark)",
                 "ether type { ip, ip6, arp } \(next)",
             ]
-        return chain("in", [hook("egress")] + rules) + (hasFirewall ? chain("firewall", firewall) : [])
+        return chain("in", [hook("egress")] + rules) + (hasFirewall ? chain("firewall", firewall) + chain("flows", flows) : [])
     }
 
     private var firewall: [String] {
@@ -125,15 +148,19 @@ struct PortRules {
             "ip frag-off & 0x1fff == 1 ip protocol tcp drop",
             "tcp flags & (syn | ack) != syn accept", "meta protocol arp accept", "meta l4proto { icmp, icmpv6, igmp\(routing) } accept",
             "ip saddr . udp sport . udp dport @udp4 accept", "ip6 saddr . udp sport . udp dport @udp6 accept",
-            "meta protocol ip udp dport 68 accept", "meta protocol ip6 udp dport 546 accept",
             "ip frag-off & 0x1fff != 0 accept", "frag frag-off != 0 accept",
         ]
+        return Self.cutFragments + fixed + accepts(filter.firewall, peer: "saddr", port: "dport")
+    }
+
+    /// Accepts the packets of DHCP clients and of these rules. `peer` and `port` name the fields, and so the direction.
+    private func accepts(_ rules: [FirewallRule], peer: String, port: String) -> [String] {
         // Rules can overlap, and the elements of a set cannot.
-        return fixed
-            + filter.firewall.map { rule in
-                let source = rule.source.map { "\($0.first.version.header) saddr \($0) " } ?? ""
+        ["meta protocol ip udp \(port) 68 accept", "meta protocol ip6 udp \(port) 546 accept"]
+            + rules.map { rule in
+                let source = rule.source.map { "\($0.first.version.header) \(peer) \($0) " } ?? ""
                 let ports = rule.ports.count == 1 ? "\(rule.ports.lowerBound)" : "\(rule.ports.lowerBound)-\(rule.ports.upperBound)"
-                return "\(source)\(rule.transport.rawValue) dport \(ports) accept"
+                return "\(source)\(rule.transport.rawValue) \(port) \(ports) accept"
             }
     }
 
@@ -147,17 +174,35 @@ struct PortRules {
     /// The addresses from which the guest may send. The ranges are sorted, they do not overlap, and there is at least one.
     private func allowed(_ version: IPAddress.Version) -> [ClosedRange<IPAddress>] {
         let (lowest, highest) = (IPAddress(version, 0), IPAddress(version, .max))
-        var ranges = (filter.own + filter.shared + [linkLocal]).filter { $0.version == version }.map { $0...$0 }
-        if !filter.own.contains(where: { $0.version == version }) {
-            // No receiver accepts the highest address as a source.
-            var next = lowest
-            for range in Self.merged(filter.forbidden.filter { $0.overlaps(lowest...highest) }.map { $0.clamped(to: lowest...highest) }) {
-                if next < range.lowerBound { ranges.append(next...IPAddress(version, range.lowerBound.value - 1)) }
-                next = range.upperBound == highest ? highest : IPAddress(version, range.upperBound.value + 1)
+        let given = (filter.own + filter.shared + [linkLocal]).filter { $0.version == version }.map { $0...$0 }
+        let free = filter.own.contains { $0.version == version } ? [] : Self.subtract(filter.forbidden, from: [lowest...highest])
+        let ranges = Self.subtract(Self.neverSources, from: Self.merged(given + free))
+        // No receiver accepts the highest address as a source.
+        return ranges.isEmpty ? [highest...highest] : ranges
+    }
+
+    /// Adds the link-local addresses that a guest may choose at random (RFC 7217). Routers have short ones, such as fe80::1.
+    private var allowedOrRandom: [ClosedRange<IPAddress>] {
+        let random = IPAddress(.v6, 0xFE80 << 112 | 1 << 48)...IPAddress(.v6, 0xFE80 << 112 | UInt128(UInt64.max))
+        return Self.merged(allowed(.v6) + Self.subtract(filter.forbidden, from: [random]))
+    }
+
+    /// Multicast, and ::/8. A socket for both IP versions shows the sender ::ffff:10.0.0.1 as 10.0.0.1.
+    private static let neverSources = [
+        IPAddress(.v4, 0xE000_0000)...IPAddress(.v4, 0xEFFF_FFFF), IPAddress(.v6, 0xFF << 120)...IPAddress(.v6, .max),
+        IPAddress(.v6, 0)...IPAddress(.v6, .max >> 8),
+    ]
+
+    private static func subtract(_ gaps: [ClosedRange<IPAddress>], from ranges: [ClosedRange<IPAddress>]) -> [ClosedRange<IPAddress>] {
+        ranges.flatMap { range in
+            var (parts, next) = ([ClosedRange<IPAddress>](), range.lowerBound)
+            for gap in merged(gaps.filter { $0.overlaps(range) }.map { $0.clamped(to: range) }) {
+                if next < gap.lowerBound { parts.append(next...IPAddress(next.version, gap.lowerBound.value - 1)) }
+                guard gap.upperBound < range.upperBound else { return parts }
+                next = IPAddress(next.version, gap.upperBound.value + 1)
             }
-            ranges.append(next...highest)
+            return parts + [next...range.upperBound]
         }
-        return Self.merged(ranges)
     }
 
     private static func merged(_ ranges: [ClosedRange<IPAddress>]) -> [ClosedRange<IPAddress>] {

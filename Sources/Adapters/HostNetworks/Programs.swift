@@ -28,7 +28,7 @@ struct Programs {
         case .failure(let failure): throw NetworkError(call: "start \(path)", code: failure.code)
         case .success(let end) where end.status != 0:
             let reason = end.errors.prefix { $0 != "\n" }.prefix(120)
-            throw NetworkError("`\(name)` has failed (\(reason)). Check that the kernel has nftables, bridge, 8021q and vxlan.")
+            throw NetworkError("`\(name)` has failed (\(reason)). Check the modules nf_tables, nft_meta_bridge, 8021q and vxlan.")
         case .success: return String(decoding: output, as: UTF8.self)
         }
     }

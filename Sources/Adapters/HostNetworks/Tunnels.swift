@@ -23,6 +23,8 @@ struct Underlay {
     /// The two tables that keep forged packets out of the tunnels. Other VXLAN identifiers belong to the administrator.
     ///
     /// The first admits only members. The second keeps each guest, also a trusted one, from posing as a member.
+    /// A bridge cannot read the headers behind a second VLAN tag, but Domain-0 removes any number of tags with the VLAN 0.
+    /// IPv6 fragments can hide the port.
     static func rules(identifiers: Set<Int>, members: Set<IPAddress>) -> StampedRules {
         let ours = "udp dport \(port) @th,96,24 { \(identifiers.sorted().map(String.init).joined(separator: ", ")) }"
         let sources = IPAddress.Version.allCases.compactMap { version in
@@ -49,6 +51,8 @@ struct Underlay {
                  chain guard {
                   type filter hook prerouting priority -300;
                   udp dport \(port) iifname "vif*" goto guests \(StampedRules.mark)
+                  meta protocol { 0x8100, 0x88a8 } iifname "vif*" drop
+                  meta protocol ip6 iifname "vif*" exthdr frag exists goto guests
                  }
                 }
 

@@ -167,6 +167,7 @@ extension WireInterface {
         bridge = interface.bridge
         kilobitsPerSecond = Int64(interface.rate.count)
         if let known = interface.address { address = known }
+        isRestored = interface.isRestored
         if let tag = interface.vlan { vlan = UInt32(clamping: tag) }
         addresses = interface.settings.addresses.map { WireStaticAddress($0) }
         (sharedAddresses, isTrusted) = (interface.settings.sharedAddresses.map(\.description), interface.settings.isTrusted)
@@ -176,6 +177,7 @@ extension WireInterface {
         var interface = InterfaceRequirement(
             bridge: bridge, rate: KilobitsPerSecond(try WireField.amount(kilobitsPerSecond, "interface.kilobits_per_second")),
             address: hasAddress ? address : nil)
+        interface.isRestored = isRestored
         if hasVlan { interface.vlan = Int(vlan) }
         interface.settings = InterfaceSettings(
             addresses: try addresses.converted { (wire) throws(WireError) in try wire.model() },

@@ -73,11 +73,18 @@ package struct CloudInit: Hashable, Sendable {
         guard NameRule.accepts(hostName, longest: 63), !hostName.contains(where: { $0 == "." || $0 == "_" }), hostName.last != "-" else {
             return .hostNameInvalid
         }
-        guard NameRule.accepts(user, longest: 32), user.first?.isNumber == false, !user.contains(where: \.isUppercase), user != "root"
+        guard NameRule.accepts(user, longest: 32), user.first?.isNumber == false, !user.contains(where: \.isUppercase)
         else { return .guestUserInvalid }
+        guard !Self.systemNames.contains(user[...]) else { return .guestUserIsOfSystem(user: user) }
         guard userData.count <= NetworkLimits.userDataBytes else { return .userDataTooLong(limit: NetworkLimits.userDataBytes) }
         return Self.fault(ofKeys: keys) ?? Self.fault(ofNameServers: nameServers)
     }
+
+    /// The accounts and groups of Debian's base-passwd, and the usual ones of other systems. cloud-init cannot make such a user.
+    private static let systemNames = """
+        root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc nobody nogroup adm tty disk kmem dialout fax \
+        voice cdrom floppy tape sudo audio dip operator src shadow utmp video sasl plugdev staff users wheel netdev input kvm render sshd
+        """.split(separator: " ")
 
     package static func fault(ofNameServers servers: [IPAddress]) -> Message? {
         guard servers.count > PoolLimits.nameServers else {
@@ -89,7 +96,7 @@ package struct CloudInit: Hashable, Sendable {
     package static func fault(ofKeys keys: [String]) -> Message? {
         let isSmall = keys.count <= PoolLimits.firstBootKeys && keys.reduce(0) { $0 + $1.utf8.count } <= PoolLimits.firstBootKeyBytes
         guard !isSmall || !keys.allSatisfy(isPublicKey) else { return nil }
-        return .firstBootKeysInvalid(limit: PoolLimits.firstBootKeys, bytes: PoolLimits.firstBootKeyBytes)
+        return .publicKeysInvalid(limit: PoolLimits.firstBootKeys, bytes: PoolLimits.firstBootKeyBytes)
     }
 
     /// Whether a line has the type and the text of a public SSH key. Options can precede them, as in `authorized_keys`.
@@ -98,8 +105,29 @@ package struct CloudInit: Hashable, Sendable {
         guard line.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }),
             let type = words.firstIndex(where: { word in ["ssh-", "ecdsa-", "sk-"].contains { word.hasPrefix($0) } })
         else { return false }
-        // The text of every key begins with the length of its type.
-        return words.indices.contains(type + 1) && words[type + 1].hasPrefix("AAAA")
+        guard words.indices.contains(type + 1), var rest = bytes(ofBase64: words[type + 1])?[...] else { return false }
+        // A key is a list of fields, each after its length. The first one is the type (RFC 4253, 6.6).
+        var fields: [ArraySlice<UInt8>] = []
+        while rest.count >= 4 {
+            let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+            guard length <= rest.count - 4 else { return false }
+            fields.append(rest.dropFirst(4).prefix(length))
+            rest = rest.dropFirst(4 + length)
+        }
+        return rest.isEmpty && fields.count >= (words[type] == "ssh-ed25519" ? 2 : 3) && fields[0].elementsEqual(words[type].utf8)
+    }
+
+    private static func bytes(ofBase64 text: Substring) -> [UInt8]? {
+        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+        var (bytes, bits, count) = ([UInt8](), 0, 0)
+        for digit in text.utf8.prefix(while: { $0 != UInt8(ascii: "=") }) {
+            guard let value = alphabet.firstIndex(of: digit) else { return nil }
+            (bits, count) = ((bits << 6 | value) & 0xFFFF, count + 6)
+            guard count >= 8 else { continue }
+            count -= 8
+            bytes.append(UInt8(truncatingIfNeeded: bits >> count))
+        }
+        return text.utf8.count % 4 == 0 ? bytes : nil
     }
 }
 
@@ -150,6 +178,21 @@ package struct HeldAddress: Hashable, Sendable {
 extension MachineRequirements {
     package var heldAddresses: [HeldAddress] {
         interfaces.flatMap { interface in interface.settings.allAddresses.map { HeldAddress($0, in: interface.bridge) } }
+    }
+}
+
+extension [InterfaceRequirement] {
+    /// The ways in which these interfaces differ from those of a snapshot or a backup, by position. Empty if there are none.
+    package func differences(from former: [InterfaceSettings]) -> Message {
+        .sequence(
+            zip(map(\.settings), former).enumerated().map { position, pair in
+                let (now, then) = pair
+                let lost = then.allAddresses.filter { !now.allAddresses.contains($0) }
+                let isUntrusted = then.isTrusted && !now.isTrusted
+                guard !lost.isEmpty || isUntrusted || now.addresses.count > then.addresses.count else { return .empty }
+                return .interfaceDiffers(
+                    position: "\(position)", addresses: now.addresses.map(\.address), lost: lost, untrusted: isUntrusted)
+            })
     }
 }
 

@@ -11,6 +11,9 @@ package struct InterfaceRequirement: Hashable, Sendable {
     package var vlan: Int?
     /// In a request, they count only for an interface that is new in its network.
     package var settings = InterfaceSettings()
+    /// Only in a request: `settings` come from a snapshot or a backup. The interface keeps those that it may still have. A range replaces
+    /// a lost address, and adds no other one, because the guest would not know it.
+    package var isRestored = false
 
     /// The assumed rate of a vif without a `rate`.
     package static let defaultRate = KilobitsPerSecond(10_000)

@@ -161,7 +161,7 @@ package struct NetworkChange: Hashable, Sendable {
     package var mtu: Int?
     package var groups = ListChange<GroupReference>()
     package var isForEveryone: Bool?
-    /// A range without a gateway keeps the one of the former range, if its subnet is the same.
+    /// Without `gateways`, each one keeps the gateway of the former range, which must still fit.
     package var ranges: [AddressRange]?
     /// At most one for each range. An empty list removes the gateways.
     package var gateways: [IPAddress]?
@@ -176,7 +176,7 @@ package enum NetworkCommand: Hashable, Sendable {
     case create(NetworkName, NetworkKind, NetworkChange)
     /// The first change of a server's own bridge makes its record.
     case change(NetworkName, NetworkChange)
-    /// Refused while a machine has an interface in the network.
+    /// Refused while an interface needs the network.
     case delete(NetworkName)
     /// A server's observations of its machines that have changed. `restoredFilters` counts filters that somebody else had removed.
     case report(server: ServerID, [PortObservation], restoredFilters: Int)

@@ -251,7 +251,7 @@ package struct ConfigurationChange: Hashable, Sendable {
     /// At most 64 KiB. It has the same name and UUID as the former text.
     package let configuration: String
     /// The requirements that were read from the new text.
-    package let requirements: MachineRequirements
+    package var requirements: MachineRequirements
     /// Whether a domain that runs needs no rebuild, because only the pool uses the changed settings.
     package let keepsDomain: Bool
     /// The new or changed settings that can reach the server itself. See `MachineDefinition.hostSettings`.

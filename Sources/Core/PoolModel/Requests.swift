@@ -178,7 +178,7 @@ extension MachineDefinition {
 }
 
 extension [InterfaceRequirement] {
-    fileprivate var haveNetworkSettings: Bool { contains { $0.vlan != nil || $0.settings != InterfaceSettings() } }
+    fileprivate var haveNetworkSettings: Bool { contains { $0.vlan != nil || $0.isRestored || $0.settings != InterfaceSettings() } }
 }
 
 // Requests by number, for callers that have looked the object up.

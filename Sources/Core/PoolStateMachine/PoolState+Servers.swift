@@ -139,6 +139,7 @@ extension PoolState {
         let stored = try joinTokens.accepted(for: request, serverTable, at: poolTime)
         if stored.usedBy != nil, let server = stored.server { return .server(server) }
         try serverTable.checkJoiner(request.server)
+        try GuestCommands.requireFreeAddress(of: request.server, self)
         let new = NewServer(
             name: request.server.name, peerAddress: request.server.peerAddress, apiAddress: request.server.apiAddress,
             roles: request.server.roles.isEmpty ? [] : stored.token.roles, key: request.server.key, storage: request.server.storage,

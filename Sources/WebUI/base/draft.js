@@ -9,9 +9,10 @@ const PREFIX = "draft: ";
  * @template {object} Fields
  * @param {string} name
  * @param {Fields} beginning
+ * @param {string[]} secrets the fields that the browser must not store
  * @returns {[Fields, (some: Partial<Fields>) => void, () => void]}
  */
-export function useDraft(name, beginning) {
+export function useDraft(name, beginning, secrets = []) {
   const place = `${PREFIX}${name} of ${useSession().account.name}`;
   /** @returns {object} */
   const read = () => ({ ...beginning, ...JSON.parse(sessionStorage.getItem(place) ?? "{}") });
@@ -19,7 +20,7 @@ export function useDraft(name, beginning) {
   const change = (/** @type {Partial<Fields>} */ some) =>
     setFields((old) => {
       const next = { ...old, ...some };
-      sessionStorage.setItem(place, JSON.stringify(next));
+      sessionStorage.setItem(place, JSON.stringify(next, (field, value) => (secrets.includes(field) ? undefined : value)));
       return next;
     });
   return [/** @type {Fields} */ (fields), change, () => sessionStorage.removeItem(place)];

@@ -13,6 +13,7 @@ export const SCREENS = [
   ["vms", "Machines", "machines"],
   ["servers", "Servers", "servers"],
   ["storage", "Storage", "storage"],
+  ["networks", "Networks", "network"],
   ["backups", "Backups", "backup"],
   ["alerts", "Alerts", "bell"],
   ["tasks", "Tasks", "tasks"],

@@ -1,5 +1,6 @@
 // Search and commands in one field: type a name to open it, or a verb to do something.
 import { html, useState } from "../base/preact.js";
+import { addressFinder } from "../base/addresses.js";
 import { part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { act, allows } from "../base/actions.js";
@@ -66,6 +67,25 @@ function commands(verb, text, words, view) {
   });
 }
 
+/**
+ * The machines with an IP or MAC address that contains the word. Those with exactly this address come first.
+ * @param {string} word @param {PoolView} view
+ * @returns {Entry[]}
+ */
+function withAddress(word, view) {
+  const find = addressFinder(word);
+  const found = find ? view.list("machines").filter(find) : [];
+  return [...found.filter((machine) => find(machine) === word), ...found.filter((machine) => find(machine) !== word)]
+    .slice(0, MOST)
+    .map((machine) => ({
+      id: `address ${machine.id}`,
+      title: `${machine.name} (${find(machine)})`,
+      icon: "machines",
+      status: machineStatus(machine),
+      run: () => go(`/ui/vms/${part(machine.name)}`),
+    }));
+}
+
 /** @param {string} text @param {PoolView} view @param {Session} session */
 function entriesFor(text, view, session) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -103,6 +123,7 @@ function entriesFor(text, view, session) {
   screens.filter((screen) => matches(screen.title, words)).forEach(add);
   open("servers", "servers", "servers", (server) => serverStatus(server.status));
   open("machines", "vms", "machines", machineStatus);
+  if (words.length === 1) withAddress(words[0], view).forEach(add);
   for (const theme of ["light", "dark", "system"]) {
     if (matches(`theme ${theme}`, words))
       add({ id: theme, title: `Theme: ${theme}`, icon: "theme", run: () => setTheme(theme) });
@@ -175,7 +196,7 @@ export function Palette({ onClose, start }) {
       </ul>
       ${!entries.length && html`
         <p class="nothing">
-          Nothing matches. Names of machines and servers, screens, and commands such as “stop web01” work.
+          Nothing matches. Names of machines and servers, IP and MAC addresses, screens, and commands such as “stop web01” work.
         </p>
       `}
     <//>

@@ -52,6 +52,7 @@ const LIST_PAGES = [
     word: "Show the targets",
     page: "/ui/backups?tab=targets",
   },
+  { actions: ["network-ls"], word: "Show the networks", page: "/ui/networks" },
   { actions: ["pool-set", "pool-token-create"], word: "Open the settings", page: "/ui/settings" },
 ];
 

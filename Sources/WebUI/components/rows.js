@@ -233,12 +233,12 @@ export function Rows({
     const direction = order?.replace("-", "") === column.id ? (order[0] === "-" ? "descending" : "ascending") : undefined;
     if (!column.sort)
       return html`
-        <div role="columnheader" key=${column.id} class=${column.kind}>
+        <div role="columnheader" key=${column.id} class=${`${column.kind ?? ""} head-${column.id}`}>
           ${column.title}
         </div>
       `;
     return html`
-      <div role="columnheader" key=${column.id} class=${column.kind} aria-sort=${direction ?? "none"}>
+      <div role="columnheader" key=${column.id} class=${`${column.kind ?? ""} head-${column.id}`} aria-sort=${direction ?? "none"}>
         <button type="button" onClick=${() => onOrder(direction === "ascending" ? `-${column.id}` : column.id)}>
           ${column.title}
           ${direction && html`<${Icon} name=${direction === "ascending" ? "up" : "down"} size=${13} />`}

@@ -5,6 +5,7 @@ import { HistoryScreen } from "./history.js";
 import { LicencesScreen } from "./licences.js";
 import { MachineScreen } from "./machine.js";
 import { MachinesScreen } from "./machines.js";
+import { NetworkScreen, NetworksScreen } from "./networks.js";
 import { NewMachineScreen } from "./new-machine.js";
 import { PeopleScreen } from "./people.js";
 import { PoolScreen } from "./pool.js";
@@ -21,6 +22,7 @@ const LISTS = new Map([
   ["vms", MachinesScreen],
   ["servers", ServersScreen],
   ["storage", StorageScreen],
+  ["networks", NetworksScreen],
   ["backups", BackupsScreen],
   ["alerts", AlertsScreen],
   ["tasks", TasksScreen],
@@ -47,6 +49,7 @@ export function screenAt([kind, name, window]) {
   if (!kind) return { Screen: PoolScreen };
   if (!name) return { Screen: LISTS.get(kind) };
   if (kind === "servers" && !window) return { Screen: ServerScreen, name };
+  if (kind === "networks" && !window) return { Screen: NetworkScreen, name };
   if (kind !== "vms") return {};
   if (name === "new") return { Screen: NewMachineScreen };
   if (window === "console") return { Screen: ConsoleScreen, isFullWindow: true, name };

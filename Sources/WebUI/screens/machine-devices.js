@@ -1,4 +1,4 @@
-// Disks, CD drives and network interfaces of a machine, and its tags.
+// The tab of devices: the disks and CD drives of a machine, the cards about its network, and its tags.
 import { html, useState } from "../base/preact.js";
 import { ask, change, changeAtOnce } from "../base/actions.js";
 import { Problem, get, part, request } from "../base/api.js";
@@ -9,6 +9,8 @@ import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
+import { CloudInit } from "./machine-cloud-init.js";
+import { Firewall, Interfaces } from "./machine-network.js";
 
 /** @param {{ icon: string, name: string, about: string, children: Drawing }} props */
 const Device = ({ icon, name, about, children }) => html`
@@ -103,9 +105,6 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
   const hasStorage = useSession().features.includes("storage");
   /** @param {API.Volume["kind"]} type */
   const ready = (type) => view.list("volumes").filter((volume) => volume.kind === type && volume.status === "ready");
-  const bridges = [
-    ...new Set(view.list("servers").flatMap((server) => server.facts?.bridges.map((bridge) => bridge.name) ?? [])),
-  ];
   if (kind === "disk") {
     return html`
       <${FormDialog}
@@ -146,28 +145,6 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
       <//>
     `;
   }
-  if (kind === "interface") {
-    return html`
-      <${FormDialog}
-        title="Attach a network interface"
-        action="Attach"
-        onClose=${onClose}
-        onSubmit=${(form) =>
-          change(machine, "Attach", () =>
-            request("POST", `/vms/${part(machine.name)}/interfaces`, { body: { interface: `bridge=${form.get("bridge")}` } }),
-          )
-        }>
-        <${Field}
-          label="Bridge"
-          name="bridge"
-          options=${bridges}
-          value=${bridges[0]}
-          data-focus
-          help="The interface gets a MAC address of its own."
-        />
-      <//>
-    `;
-  }
   return html`
     <${FormDialog}
       title=${`Insert a CD into ${kind}`}
@@ -188,7 +165,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
   `;
 }
 
-/** @typedef {{ name: string, about: string, path: "/vms/{}/disks/{}" | "/vms/{}/interfaces/{}" }} Leaving */
+/** @typedef {{ name: string, about: string, path: "/vms/{}/disks/{}" }} Leaving */
 
 /**
  * A click on the wrong device would take a running guest its system disk. So the page asks first.
@@ -283,8 +260,6 @@ export function Devices({ machine, detail, view, canAct }) {
   // Only the whole document names the devices. Without it, the page shows what the machine needs, and can detach nothing.
   /** @type {Partial<API.MachineDisk>[]} */
   const disks = detail?.disks ?? machine.requirements.diskPaths.map((path) => ({ path }));
-  /** @type {Partial<API.MachineInterface>[]} */
-  const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
   return html`
     <div class="columns">
       <${Card}
@@ -337,40 +312,11 @@ export function Devices({ machine, detail, view, canAct }) {
           ${!disks.length && html`<li class="note">No disks</li>`}
         </ul>
       <//>
-      <${Card}
-        title="Network"
-        actions=${
-          canChange && html`
-            <${Button} kind="small" icon="plus" onClick=${() => setAttaching("interface")}>
-              Attach
-            <//>
-          `
-        }>
-        <ul class="devices">
-          ${interfaces.map((entry, position) => html`
-            <${Device}
-              key=${position}
-              icon="migrate"
-              name=${entry.bridge}
-              about=${entry.mac}>
-              ${canChange && entry.mac && html`
-                <${IconButton}
-                  icon="close"
-                  label=${`Detach interface ${position + 1}`}
-                  onClick=${() =>
-                    setLeaving({
-                      name: `interface ${position + 1}`,
-                      path: `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`,
-                      about: `It is connected to ${entry.bridge}.`,
-                    })
-                  }
-                />
-              `}
-            <//>
-          `)}
-          ${!interfaces.length && html`<li class="note">No network</li>`}
-        </ul>
-      <//>
+      <${Interfaces} machine=${machine} detail=${detail} canAct=${canAct} />
+      ${detail?.firewall && html`
+        <${Firewall} machine=${machine} detail=${detail} canAct=${canAct} />
+        <${CloudInit} machine=${machine} detail=${detail} canAct=${canAct} />
+      `}
       <${Tags} machine=${machine} canAct=${canAct} isPast=${view.isPast} />
     </div>
     ${attaching && html`

@@ -8,6 +8,7 @@ import { moment, size } from "../base/words.js";
 import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { keepNotes } from "../components/guest-fields.js";
 import { Icon } from "../components/icon.js";
 import { TaskNotes } from "../components/task-notes.js";
 
@@ -99,12 +100,12 @@ function SnapshotDialog({ shown, snapshot, onTask, onClose }) {
   }
   const clone = async (/** @type {FormData} */ form) => {
     const body = { name: textOf(form, "name"), snapshot: name };
-    await request("POST", `/vms/${part(vm)}/clone`, { body }).then(arrival);
+    await request("POST", `/vms/${part(vm)}/clone`, { body }).then(keepNotes).then(arrival);
     go(`/ui/vms/${part(body.name)}`);
   };
   return html`
     <${FormDialog} title=${`Clone snapshot ${name}`} action="Clone" onSubmit=${clone} onClose=${onClose}>
-      <${Field} label="Name" name="name" required data-focus help=${`The clone has the host name and the static IP address of ${vm}.`} />
+      <${Field} label="Name" name="name" required data-focus help="The clone gets its own addresses. cloud-init sets them in the guest." />
       <${Missing} snapshot=${snapshot} />
     <//>
   `;

@@ -7,14 +7,16 @@ import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { machineReason, size, taskWord, withRemedy } from "../base/words.js";
-import { Button, Card, Empty, Facts, Heading, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
+import { Button, Card, Empty, Facts, Heading, IconButton, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { ExportDialog, Exports } from "../components/export-parts.js";
+import { CreationNotes } from "../components/guest-fields.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { Notes } from "../components/network-parts.js";
 import { protectionNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
@@ -58,8 +60,20 @@ function Unknown({ machine, view }) {
   `;
 }
 
+/** @param {{ command: string }} props */
+function Command({ command }) {
+  const [isCopied, setIsCopied] = useState(false);
+  const copy = () => navigator.clipboard.writeText(command).then(() => setIsCopied(true));
+  return html`
+    <p class="command">
+      <code>${command}</code>
+      <${IconButton} icon=${isCopied ? "done" : "copy"} label=${isCopied ? "Copied" : "Copy the command"} onClick=${copy} />
+    </p>
+  `;
+}
+
 /**
- * The pool knows neither the accounts of a guest nor its address, so the page can only say where to find them.
+ * The pool knows no password of a guest, so the page can only say where to find one.
  * @param {{ machine: API.Machine }} props
  */
 const LoginHelp = ({ machine }) => html`
@@ -72,15 +86,16 @@ const LoginHelp = ({ machine }) => html`
         template has the accounts of that template.
       </li>
       <li>
-        If you entered an SSH key for the first start, run <code>ssh USER@ADDRESS</code>. USER is the default user of the template, such as
-        debian. Most systems print their address on the console when they start.
+        With SSH: a cloud image has no password. Put your public key into the cloud-init settings in the tab <b>Devices</b>, and reboot the
+        machine. This page then shows the <code>ssh</code> command.
       </li>
     </ul>
   </details>
 `;
 
-/** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */
-function StatusCard({ machine, view, canAct }) {
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
+function StatusCard({ machine, detail, view, canAct }) {
+  const command = machine.sshUser && machine.addresses?.length > 0 && `ssh ${machine.sshUser}@${machine.addresses[0]}`;
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const reason = machineReason(machine);
@@ -109,9 +124,12 @@ function StatusCard({ machine, view, canAct }) {
       `}
       <${RequestProblem} machine=${machine} />
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
+      <${CreationNotes} machine=${machine} />
+      <${Notes} notes=${detail?.notes} />
       <${Facts}
         facts=${[
           ["Server", machine.server && html`<a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>`],
+          ["Address", machine.addresses?.map((address) => html`<div key=${address}>${address}</div>`)],
           ["Memory", size(machine.requirements.memoryMiB)],
           ["Virtual CPUs", machine.requirements.virtualCPUs],
           ["Type", machine.requirements.domainType.toUpperCase()],
@@ -125,6 +143,7 @@ function StatusCard({ machine, view, canAct }) {
           ["Saved state", machine.savedState && (machine.savedState.sharedRoot ?? `on ${machine.savedState.server}`)],
         ]}
       />
+      ${command && html`<${Command} key=${command} command=${command} />`}
       ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
     </section>
   `;
@@ -269,7 +288,7 @@ export function MachineScreen({ name }) {
         <${Menu} label="More actions" items=${menu} />
       `}
     <//>
-    <${StatusCard} machine=${machine} view=${view} canAct=${canAct} />
+    <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
     <${Exports} machine=${machine} view=${view} />
     ${dialog === "export" && html`<${ExportDialog} machine=${machine} detail=${detail} view=${view} onClose=${() => setDialog(null)} />`}
     <${Tabs} label=${`About ${name}`} tabs=${tabs} machine=${machine} detail=${detail} view=${view} canAct=${canAct && !isOff} />

@@ -1,6 +1,7 @@
 // The live list of machines: filter, select many, then act.
 import { html, useMemo, useState } from "../base/preact.js";
 import { act, allows, countAllowed, useRequests } from "../base/actions.js";
+import { addressFinder } from "../base/addresses.js";
 import { getAll, part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
@@ -53,12 +54,13 @@ function select(machines, { text, server, status, tagged }) {
   if (!words.length && !server && !tagged && !test) return machines;
   /** @param {string} name @param {string} word */
   const has = (name, word) => name?.toLowerCase().includes(word);
+  const finders = words.map(addressFinder);
   return machines.filter(
     (machine) =>
       (!server || machine.server === server) &&
       (!tagged || tagged.has(machine.id)) &&
       (!test || test(machine)) &&
-      words.every((word) => has(machine.name, word) || has(machine.group, word) || has(machine.owner, word)),
+      words.every((word, at) => has(machine.name, word) || has(machine.group, word) || has(machine.owner, word) || finders[at]?.(machine)),
   );
 }
 
@@ -75,6 +77,14 @@ const COLUMNS = [
     `,
   },
   { id: "status", title: "Status", sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  {
+    id: "address",
+    title: "Address",
+    draw: ({ addresses }) =>
+      addresses?.length
+        ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
+        : html`<span class="none">–</span>`,
+  },
   {
     id: "server",
     title: "Server",
@@ -216,11 +226,11 @@ export function MachinesScreen() {
     <div class="filters">
       <label class="find">
         <${Icon} name="search" size=${16} />
-        <span class="hidden">Filter by name, group or owner</span>
+        <span class="hidden">Filter by name, IP or MAC address, group or owner</span>
         <input
           type="search"
           value=${filter.text}
-          placeholder="Name, group or owner"
+          placeholder="Name, address or group"
           onInput=${(event) => setQuery({ q: event.target.value })}
         />
       </label>

@@ -7,37 +7,24 @@ import { go, readRoute, setQuery } from "../base/route.js";
 import { size } from "../base/words.js";
 import { Card, Empty, ProblemBox } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
+import { CloudInitFields, NO_NETWORK, NetworkFields, guestWish, keepNotes } from "../components/guest-fields.js";
 import { Icon } from "../components/icon.js";
 import { ProtectionField, protectionWish } from "../components/protection.js";
 
 /** @typedef {Pick<API.Template, "name" | "memoryMiB" | "virtualCPUs" | "disks"> & { description?: string, isISO?: boolean }} Origin */
 /**
- * @typedef {{ [Name in "chosen" | "name" | "cpus" | "keys" | "address" | "gateway" | "names" | "protect"]?: string }
- *   & { memory?: number, disk?: number, start?: boolean }} Draft
+ * @typedef {{ [Name in "chosen" | "name" | "cpus" | "protect"]?: string }
+ *   & { memory?: number, disk?: number, start?: boolean } & import("../components/guest-fields.js").Guest} Draft
  */
-
-/** @param {string} text */
-const list = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /**
  * The request for a machine from a template, or with an empty disk and an ISO file.
  * @param {Form} form
  * @param {Origin} template
+ * @param {Draft} guest
  * @returns {API.CreateMachine}
  */
-function describe(form, template) {
-  const keys = form
-    .get("keys")
-    .split("\n")
-    .map((key) => key.trim())
-    .filter(Boolean);
-  const [address, gateway, nameServers] = [form.get("address"), form.get("gateway"), list(form.get("names"))];
-  const firstBoot = {
-    ...(keys.length && { keys }),
-    ...(address && { address }),
-    ...(gateway && { gateway }),
-    ...(nameServers.length && { nameServers }),
-  };
+function describe(form, template, guest) {
   const disk = Number(form.get("disk"));
   return {
     name: form.get("name"),
@@ -47,7 +34,9 @@ function describe(form, template) {
     ...protectionWish(form.get("protect")),
     ...(template.isISO ? { cd: template.name } : { template: template.name }),
     ...(disk && { disks: [{ sizeMiB: disk }] }),
-    ...(Object.keys(firstBoot).length && { firstBoot }),
+    ...guestWish(guest),
+    networks: guest.network ? [guest.network].filter((name) => name !== NO_NETWORK) : undefined,
+    noCloudInit: guest.hasCloudInit ? undefined : true,
   };
 }
 
@@ -83,15 +72,8 @@ function Fields({ template, draft, keep }) {
         placeholder=${template.isISO ? undefined : size(diskSize)}
         required=${template.isISO}
       />
-      <details open=${!template.isISO}>
-        <summary>First start</summary>
-        <div class="fields">
-          <${Field} label="Your SSH keys (optional)" name="keys" value=${draft.keys} rows="2" placeholder="ssh-ed25519 …" help="Without a key, you log in with the password of the template." />
-          <${Field} label="Address" name="address" value=${draft.address} placeholder="10.0.0.7/24" help="Empty: the network gives it one." />
-          <${Field} label="Gateway" name="gateway" value=${draft.gateway} placeholder="10.0.0.1" />
-          <${Field} label="Name servers" name="names" value=${draft.names} placeholder="10.0.0.1" />
-        </div>
-      </details>
+      <${NetworkFields} guest=${draft} change=${keep} standard=${template.isISO ? "The pool chooses" : "As in the template"} />
+      <${CloudInitFields} guest=${draft} change=${keep} />
       <${ProtectionField} value=${draft.protect ?? "auto"} />
       <${Check} label="Start the new machine as soon as its disks are ready" name="start" checked=${draft.start ?? true} />
     </div>
@@ -106,7 +88,7 @@ export function TemplateForm({ view }) {
     .list("volumes")
     .filter((volume) => volume.kind === "iso" && volume.status === "ready")
     .map((volume) => ({ ...volume, isISO: true, memoryMiB: 2048, virtualCPUs: 2, disks: [] }));
-  const [draft, change, forget] = useDraft("machine from a template", /** @type {Draft} */ ({}));
+  const [draft, change, forget] = useDraft("machine from a template", /** @type {Draft} */ ({}), ["userData"]);
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
   /** @type {Origin[]} */
@@ -114,10 +96,12 @@ export function TemplateForm({ view }) {
   // A filled form never passes to another template by itself.
   const chosen = readRoute().query.get("template") || draft.chosen;
   const template = chosen ? all.find((candidate) => candidate.name === chosen) : all[0];
-  // Another template has its own sizes.
+  // Another template has its own sizes. An installer on an ISO file seldom has cloud-init.
   /** @type {Draft} */
-  const sizes = { memory: undefined, cpus: undefined, disk: undefined };
+  const sizes = { memory: undefined, cpus: undefined, disk: undefined, hasCloudInit: undefined };
   const other = draft.chosen === template?.name ? {} : sizes;
+  const shown = { ...draft, ...other };
+  shown.hasCloudInit ??= !template?.isISO;
   const keep = (/** @type {Draft} */ fields) => change({ ...other, chosen: template.name, ...fields });
   const choose = (/** @type {string} */ name) => {
     if (name === template?.name) return;
@@ -136,8 +120,8 @@ export function TemplateForm({ view }) {
     event.preventDefault();
     setState({ isBusy: true });
     try {
-      const body = describe(/** @type {Form} */ (new FormData(event.target)), template);
-      await request("POST", "/vms", { body }).then(arrival);
+      const body = describe(/** @type {Form} */ (new FormData(event.target)), template, shown);
+      await request("POST", "/vms", { body }).then(keepNotes).then(arrival);
       forget();
       go(`/ui/vms/${part(body.name)}`);
     } catch (problem) {
@@ -165,7 +149,7 @@ export function TemplateForm({ view }) {
       <//>
       <${Card} title="The machine">
         ${template ? html`
-          <${Fields} key=${template.name} template=${template} draft=${{ ...draft, ...other }} keep=${keep} />
+          <${Fields} key=${template.name} template=${template} draft=${shown} keep=${keep} />
         ` : html`
           <p class="note">${chosen} is gone. Choose what the machine is made from.</p>
         `}

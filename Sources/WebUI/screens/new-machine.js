@@ -9,14 +9,18 @@ import { useSession } from "../base/session.js";
 import { size, withRemedy } from "../base/words.js";
 import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
+import { CloudInitFields, NO_NETWORK, NetworkFields, guestWish, keepNotes } from "../components/guest-fields.js";
 import { PlacementPicture } from "../components/picture.js";
 import { ProtectionField, protectionWish } from "../components/protection.js";
 import { TemplateForm } from "./new-from-template.js";
 
-/** @typedef {{ name: string, memory: number, cpus: number, type: string, disk: string, cd: string, bridge: string }} Values */
+/**
+ * @typedef {{ name: string, memory: number, cpus: number, type: string, disk: string, cd: string }
+ *   & import("../components/guest-fields.js").Guest} Values
+ */
 
 /** @type {Values & { isStarting: boolean, text?: string, protect?: string }} */
-const EMPTY = { name: "", memory: 1024, cpus: 1, type: "hvm", disk: "", cd: "", bridge: "", isStarting: true };
+const EMPTY = { name: "", memory: 1024, cpus: 1, type: "hvm", disk: "", cd: "", isStarting: true };
 const TYPES = [
   ["hvm", "HVM: any operating system"],
   ["pvh", "PVH: a modern Linux"],
@@ -27,7 +31,7 @@ const TYPES = [
  * A vm.cfg for the fields that the form has. Quotes cannot occur in them.
  * @param {Values} values
  */
-function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
+function writeConfig({ name, memory, cpus, type, disk, cd, network }) {
   const clean = (/** @type {string} */ text) => text.trim().replace(/["\\\n]/g, "");
   const disks = [
     disk && `"${clean(disk)},raw,xvda,rw"`,
@@ -35,7 +39,7 @@ function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
   ].filter(Boolean);
   const lines = [`name = "${clean(name)}"`, `type = "${type}"`, `memory = ${memory}`, `vcpus = ${cpus}`];
   if (disks.length) lines.push(`disk = [ ${disks.join(", ")} ]`);
-  if (bridge) lines.push(`vif = [ "bridge=${clean(bridge)}" ]`);
+  if (network && network !== NO_NETWORK) lines.push(`vif = [ "bridge=${clean(network)}" ]`);
   if (type === "hvm") lines.push(`vnc = 1`, `boot = "${cd ? "dc" : "c"}"`);
   return `${lines.join("\n")}\n`;
 }
@@ -50,11 +54,8 @@ function usePlacement(configuration, index) {
   return problem ? { problem } : { explanation: value };
 }
 
-/** @param {{ values: Values, change: (some: Partial<Values>) => void, view: PoolView }} props */
-function Fields({ values, change, view }) {
-  const bridges = [
-    ...new Set(view.list("servers").flatMap((server) => server.facts?.bridges.map((bridge) => bridge.name) ?? [])),
-  ];
+/** @param {{ values: Values, change: (some: Partial<Values>) => void }} props */
+function Fields({ values, change }) {
   /** @param {keyof Values} name */
   const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ event) => change({ [name]: event.target.value });
   return html`
@@ -92,12 +93,6 @@ function Fields({ values, change, view }) {
       placeholder="/OVS/iso/debian-12.iso"
       help="It starts from the CD if there is one."
     />
-    <${Field}
-      label="Network"
-      value=${values.bridge}
-      options=${[["", "None"], ...bridges.map((bridge) => [bridge, `Bridge ${bridge}`])]}
-      onChange=${set("bridge")}
-    />
   `;
 }
 
@@ -106,7 +101,7 @@ function Fields({ values, change, view }) {
  * @param {API.CreateMachine} body @param {boolean} isStarting @param {() => void} onCreated
  */
 async function create(body, isStarting, onCreated) {
-  const { machine } = await request("POST", "/vms", { body }).then(arrival);
+  const { machine } = await request("POST", "/vms", { body }).then(keepNotes).then(arrival);
   onCreated();
   if (isStarting) await act(machine, "start");
   go(`/ui/vms/${part(machine.name)}`);
@@ -114,7 +109,8 @@ async function create(body, isStarting, onCreated) {
 
 /** @param {{ way: string, view: PoolView }} props */
 function ConfigForm({ way, view }) {
-  const [{ text, isStarting, protect, ...values }, change, forget] = useDraft("machine", EMPTY);
+  const [{ text, isStarting, protect, ...values }, change, forget] = useDraft("machine", EMPTY, ["userData"]);
+  const guest = { ...values, network: way === "config" ? undefined : values.network || NO_NETWORK };
   const write = (/** @type {string} */ written) => change({ text: written });
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
@@ -124,7 +120,7 @@ function ConfigForm({ way, view }) {
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setState({ isBusy: true });
-    const body = { configuration, ...protectionWish(protect) };
+    const body = { configuration, ...protectionWish(protect), ...guestWish(guest) };
     await create(body, isStarting, forget).catch((refusal) => setState({ problem: refusal }));
   };
   return html`
@@ -145,8 +141,10 @@ function ConfigForm({ way, view }) {
               <input type="file" class="hidden" onChange=${async (event) => write(await event.target.files[0].text())} />
             </label>
           ` : html`
-            <${Fields} values=${values} change=${change} view=${view} />
+            <${Fields} values=${values} change=${change} />
           `}
+          <${NetworkFields} guest=${guest} change=${change} isWritten=${way === "config"} />
+          <${CloudInitFields} guest=${guest} change=${change} />
           <${ProtectionField} value=${protect ?? "auto"} onChange=${(event) => change({ protect: event.target.value })} />
           <${Check} label="Start it now" checked=${isStarting} onChange=${(event) => change({ isStarting: event.target.checked })} />
         </div>

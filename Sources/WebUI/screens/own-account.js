@@ -1,11 +1,13 @@
-// Your own password, sessions and tokens.
+// Your own password, SSH keys, sessions and tokens.
 import { html, useState } from "../base/preact.js";
+import { linesOf } from "../base/addresses.js";
 import { getAll, part, request } from "../base/api.js";
 import { addToken } from "../base/secrets.js";
 import { useSession } from "../base/session.js";
-import { Button, Card, IconButton, Time, useReading } from "../components/basics.js";
+import { Button, Card, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Dialog, Field, FormDialog } from "../components/dialog.js";
+import { describeKey, useAccountKeys } from "../components/network-parts.js";
 
 /**
  * A secret that is shown once.
@@ -74,6 +76,52 @@ function TokenDialog({ account, onClose }) {
   `;
 }
 
+/** @param {{ account: API.Account, canAct: boolean }} props */
+function SSHKeys({ account, canAct }) {
+  const [isAdding, setIsAdding] = useState(false);
+  const [round, setRound] = useState(0);
+  const { value: keys, problem } = useAccountKeys(round);
+  const send = async (/** @type {API.ChangeKeys} */ body) => {
+    await request("PATCH", `/accounts/${part(account.name)}/ssh-keys`, { body });
+    setRound((number) => number + 1);
+  };
+  const add = (/** @type {Form} */ form) => send({ add: linesOf(form.get("keys")) });
+  /** @param {string} key @param {string} name */
+  const remove = (key, name) => attempt("remove-ssh-key", [name], () => send({ remove: [key] }));
+  return html`
+    <${Card}
+      title="SSH keys"
+      actions=${canAct && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Add a key<//>`}>
+      <${ProblemBox} problem=${problem} />
+      <ul class="devices">
+        ${keys?.map((key) => ({ key, ...describeKey(key) })).map(({ key, name, about }) => html`
+          <li key=${key}>
+            <div>
+              <b>${name}</b>
+              <span>${about}</span>
+            </div>
+            ${canAct && html`<${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(key, name)} />`}
+          </li>
+        `)}
+        ${keys?.length === 0 && html`<li class="note">None. Your new machines get these keys, so that you can log in to them.</li>`}
+      </ul>
+      ${isAdding && html`
+        <${FormDialog} title="Add an SSH key" action="Add" onClose=${() => setIsAdding(false)} onSubmit=${add}>
+          <${Field}
+            label="Public key"
+            name="keys"
+            rows="4"
+            required
+            data-focus
+            placeholder="ssh-ed25519 …"
+            help="The content of a file such as ~/.ssh/id_ed25519.pub. Present machines do not get the key."
+          />
+        <//>
+      `}
+    <//>
+  `;
+}
+
 /** @param {{ again: () => void, run: Run, blockedReason?: string }} props */
 export function OwnAccount({ again, run, blockedReason }) {
   const { account } = useSession();
@@ -124,6 +172,7 @@ export function OwnAccount({ again, run, blockedReason }) {
           Change password
         <//>
       <//>
+      <${SSHKeys} account=${account} canAct=${!blockedReason} />
       <${Card} title="Sessions">${value && rows(value.filter((token) => token.isSession))}<//>
       <${Card}
         title="Tokens for scripts"

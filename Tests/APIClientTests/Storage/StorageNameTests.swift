@@ -35,9 +35,10 @@ struct StorageNameTests {
 
     @Test("public keys are read from their files, and a private key is refused")
     func readsKeys() throws {
-        let text = "# home\nssh-ed25519 AAAAC3Nza anna@home\n\n  no-pty ecdsa-sha2-nistp256 AAAAE2Vj\r\n"
+        let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f"
+        let text = "# home\n\(key) anna@home\n\n  no-pty \(key)\r\n"
 
-        #expect(try PublicKeys.read(text, file: "keys") == ["ssh-ed25519 AAAAC3Nza anna@home", "no-pty ecdsa-sha2-nistp256 AAAAE2Vj"])
+        #expect(try PublicKeys.read(text, file: "keys") == ["\(key) anna@home", "no-pty \(key)"])
         let secret = #expect(throws: ClientError.self) {
             try PublicKeys.read("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNza", file: "id_ed25519")
         }

@@ -8,7 +8,7 @@ import Testing
 @Suite("Networks and cloud-init in the API") struct NetworkRouteTests {
     private let storage: StorageScene
     private var scene: Scene { storage.scene }
-    private static let key = "ssh-ed25519 AAAAC3Nz ulla"
+    private static let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ulla"
 
     /// ulla and admin are in the group `staff`, which has the network `shop`. The template `base` has an interface on `xenbr0`.
     init() async throws {
@@ -65,7 +65,10 @@ import Testing
         arguments: [
             #""interfaces": [{"addresses": ["10.0.0.300/24"]}]"#, #""interfaces": [{"addresses": ["10.0.20.255/24"]}]"#,
             #""interfaces": [{"gateways": ["10.0.0.1"]}]"#, #""interfaces": [{}, {}]"#, #""firewall": ["tcp:70000"]"#,
-            #""cloudInit": {"keys": ["-----BEGIN"]}"#, #""cloudInit": {"user": "a b"}"#, #""cloudInit": {"userData": "packages: []"}"#,
+            #""cloudInit": {"keys": ["-----BEGIN"]}"#, #""cloudInit": {"user": "a b"}"#, #""cloudInit": {"user": "operator"}"#,
+            #""cloudInit": {"keys": ["\#(key.prefix(60))"]}"#, #""cloudInit": {"keys": ["ssh-rsa\#(key.dropFirst(11))"]}"#,
+            #""networks": ["shop"], "interfaces": [{"addresses": ["10.0.2.60/24"]}]"#,
+            #""networks": ["shop"], "interfaces": [{"addresses": ["10.0.20.60/2"]}]"#, #""cloudInit": {"userData": "packages: []"}"#,
             #""cloudInit": {"nameServers": ["dns"]}"#, #""cloudInit": {}, "noCloudInit": true"#, #""networks": ["shop,script=x"]"#,
         ])
     func refusesEarly(values: String) async throws {
@@ -132,28 +135,38 @@ import Testing
         #expect(try await scene.send("PATCH", "/v1/networks/shop", #"{"everyone": true}"#, as: "ulla").status == 403)
     }
 
-    @Test("a restored machine gets its address back only if that is free, and a copy never does")
+    @Test("a restored machine gets its address back only if that is free, and is told otherwise")
     func restoresSettings() async throws {
         _ = try await storage.createMachine(##"{"name": "a", "template": "base", "networks": ["shop"], "cloudInit": {"userData": "#!x"}}"##)
-        let original = try await machine("a")
-        func restored(isCopy: Bool) async throws -> MachineDefinition {
-            let name = try #require(VirtualMachineName("b"))
+        let (original, name) = (try await machine("a"), try #require(VirtualMachineName("b")))
+        func restored(isCopy: Bool) async throws -> (definition: MachineDefinition, notes: Int) {
             var definition = MachineDefinition(
                 name: name, uuid: original.uuid, configuration: "", requirements: original.requirements, preferredServers: [])
             definition.requirements.interfaces[0].settings = InterfaceSettings()
             let state = PoolView(await scene.gateway.state, seenBy: .everything)
-            let saved = SavedGuest(original, withSecrets: true)
-            try NewGuest(saved, for: name, definition.requirements.interfaces, isCopy: isCopy, isAdministrator: false, state).complete(
-                &definition)
-            return definition
+            let guest = try NewGuest(SavedGuest(original, withSecrets: true), for: name, isCopy: isCopy, state)
+            try guest.complete(&definition)
+            return (definition, guest.notes(restoring: definition, by: Scene.admin, state).count)
         }
 
-        #expect(try await restored(isCopy: false).requirements.heldAddresses == [])
+        #expect(try await restored(isCopy: false).notes == 1)
         _ = try await scene.send("PATCH", "/v1/vms/a/interfaces/0", #"{"addresses": ["10.0.20.60"]}"#)
-        let (same, copy) = (try await restored(isCopy: false), try await restored(isCopy: true))
+        let (same, copy) = (try await restored(isCopy: false), try await restored(isCopy: true).definition)
 
-        #expect(same.requirements == original.requirements && same.cloudInit == original.cloudInit)
+        #expect(same.definition.requirements.heldAddresses == original.requirements.heldAddresses && same.notes == 0)
+        #expect(same.definition.cloudInit == original.cloudInit)
         #expect(copy.requirements.heldAddresses == [] && copy.cloudInit?.hostName == "b" && copy.cloudInit?.userData == Array("#!x".utf8))
+    }
+
+    @Test("an unknown network is refused also for an administrator, and a new MAC address keeps the IP address")
+    func administrators() async throws {
+        let wrong = try await scene.send("POST", "/v1/vms", #"{"name": "a", "template": "base", "networks": ["shopp"]}"#)
+        _ = try await storage.createMachine(#"{"configuration": "name = 'a'\nvif = ['bridge=shop']"}"#)
+
+        let edited = try await scene.send(
+            "PATCH", "/v1/vms/a", #"{"configuration": "name = 'a'\nvif = ['bridge=shop,mac=02:00:00:00:00:09']"}"#)
+
+        #expect(wrong.status == 404 && (try edited.document(MachineDocument.self).fixedAddresses) == ["10.0.20.50"])
     }
 
     @Test("the check names the one server that hears nobody, and tells a small MTU from a missing VLAN")

@@ -278,6 +278,8 @@ nonisolated struct WireInterface: Sendable {
 
   var isTrusted: Bool = false
 
+  var isRestored: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -11068,7 +11070,7 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Interface"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}is_restored\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11083,6 +11085,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.addresses) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.sharedAddresses) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isTrusted) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isRestored) }()
       default: break
       }
     }
@@ -11114,6 +11117,9 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.isTrusted != false {
       try visitor.visitSingularBoolField(value: self.isTrusted, fieldNumber: 7)
     }
+    if self.isRestored != false {
+      try visitor.visitSingularBoolField(value: self.isRestored, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11125,6 +11131,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.addresses != rhs.addresses {return false}
     if lhs.sharedAddresses != rhs.sharedAddresses {return false}
     if lhs.isTrusted != rhs.isTrusted {return false}
+    if lhs.isRestored != rhs.isRestored {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -47,6 +47,16 @@ enum GuestCommands {
     static func requireNetworks(of machine: VirtualMachine, _ state: PoolState) throws(Refused) {
         guard state.formatVersion >= NetworkLimits.format, state.role(of: state.context.principal) == .user else { return }
         for interface in machine.reserved.interfaces { try InterfaceReview(of: machine, state).requireAccess(to: interface.bridge) }
+        try InterfaceReview(of: machine, state).requireShares()
+    }
+
+    /// Refuses a new server whose address a guest has. That guest would cut it off.
+    static func requireFreeAddress(of joiner: NewServer, _ state: PoolState) throws(Refused) {
+        for address in Server(id: ServerID(0), joiner).knownAddresses {
+            let networks = state.machines.addresses.networks(with: address)
+            guard networks.contains(where: { state.networks[$0]?.kind != .private }) else { continue }
+            throw Refused(.networkConflict, .serverAddressHeld(address: address))
+        }
     }
 
     /// Whether another machine has got a fixed address of these interfaces since their review.

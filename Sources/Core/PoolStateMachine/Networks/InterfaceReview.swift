@@ -10,13 +10,18 @@ struct InterfaceReview {
     private let known: [InterfaceRequirement]
     /// The interfaces that are complete.
     private var done: [InterfaceRequirement] = []
-    private let isAdministrator: Bool
+    private let principal: Principal
+    private let role: OperatorRole?
 
-    /// - Parameter machine: the machine after the command.
-    init(of machine: VirtualMachine, _ state: PoolState) {
-        (self.state, self.machine) = (state, machine)
+    private var isAdministrator: Bool { role == .administrator }
+
+    /// - Parameters:
+    ///   - machine: the machine after the command.
+    ///   - principal: nil for that of the entry that is being applied.
+    init(of machine: VirtualMachine, by principal: Principal? = nil, _ state: PoolState) {
+        (self.state, self.machine, self.principal) = (state, machine, principal ?? state.context.principal)
         known = state.machines[machine.id]?.requirements.interfaces ?? []
-        isAdministrator = state.mayReachHosts(state.context.principal)
+        role = state.role(of: self.principal)
     }
 
     /// Returns the interfaces with their networks and their addresses.
@@ -27,21 +32,46 @@ struct InterfaceReview {
         var new: [Int] = []
         for index in result.indices {
             let names = names(of: result[index])
-            if let former = known.first(where: { $0.address == result[index].address && names.contains($0.bridge) }) {
-                result[index].settings = former.settings
+            // An administrator's edit can change the MAC address alone.
+            let replaced = known.dropFirst(index).prefix(result[index].isRestored ? 0 : 1).filter { former in
+                !interfaces.contains { $0.address == former.address }
+            }
+            if let former = (known.filter { $0.address == result[index].address } + replaced).first(where: { names.contains($0.bridge) }) {
+                (result[index].settings, result[index].isRestored) = (former.settings, false)
                 done.append(result[index])
             } else {
-                try requireAccess(to: result[index].bridge)
+                try requireAccess(to: result[index].bridge, askedAs: interfaces[index])
                 new.append(index)
             }
         }
         // Chosen addresses come first, so that a range does not give one of them away.
         for index in new {
-            result[index].settings = try checked(result[index], insteadOf: InterfaceSettings())
+            let wanted = result[index]
+            result[index].settings = wanted.isRestored ? remainder(of: wanted) : try checked(wanted, insteadOf: InterfaceSettings())
             done.append(result[index])
         }
-        for index in new { result[index].settings = try filled(result[index]) }
+        for index in new {
+            let versions =
+                interfaces[index].isRestored ? interfaces[index].settings.addresses.map(\.address.version) : IPAddress.Version.allCases
+            (result[index].settings, result[index].isRestored) = (try filled(result[index], for: versions), false)
+        }
         return result
+    }
+
+    /// Returns those settings of a restored interface that pass the checks.
+    private func remainder(of wanted: InterfaceRequirement) -> InterfaceSettings {
+        var kept = wanted
+        kept.settings = InterfaceSettings(isTrusted: wanted.settings.isTrusted && isAdministrator)
+        let parts =
+            wanted.settings.addresses.map { InterfaceSettings(addresses: [$0]) }
+            + wanted.settings.sharedAddresses.map { InterfaceSettings(sharedAddresses: [$0]) }
+        for part in parts {
+            var tried = kept
+            tried.settings.addresses += part.addresses
+            tried.settings.sharedAddresses += part.sharedAddresses
+            do { kept.settings = try checked(tried, insteadOf: kept.settings) } catch { continue }
+        }
+        return kept.settings
     }
 
     /// Returns the new settings of one of the machine's interfaces.
@@ -67,12 +97,13 @@ struct InterfaceReview {
     }
 
     /// Refuses a network that the machine's group may not use. The refusal is the same as for a network that does not exist.
-    func requireAccess(to bridge: String) throws(Refused) {
-        guard !isAdministrator else { return }
-        let isManager = state.role(of: state.context.principal) == .manager
-        guard state.networks[bridge].map({ isManager || $0.admits(machine.group) }) != true else { return }
+    ///
+    /// - Parameter asked: the interface as the request has it.
+    func requireAccess(to bridge: String, askedAs asked: InterfaceRequirement? = nil) throws(Refused) {
+        guard !isAdministrator, state.networks[bridge].map({ role == .manager || $0.admits(machine.group) }) != true else { return }
+        if let asked, let tag = asked.vlan { throw Refused(.networkNotFound, .noNetworkWithVLAN(vlan: tag, bridge: asked.bridge)) }
         let group = machine.group.flatMap { state.groups[$0]?.name }
-        throw Refused(.networkNotFound, .networkNotOffered(network: bridge, group: isManager ? nil : group))
+        throw Refused(.networkNotFound, .networkNotOffered(network: bridge, group: role == .manager ? nil : group))
     }
 
     private func names(of interface: InterfaceRequirement) -> [String] { state.networks[interface.bridge]?.names ?? [interface.bridge] }
@@ -111,9 +142,8 @@ struct InterfaceReview {
             try require(address, isShared: true, for: interface)
         }
         let added = settings.allAddresses.filter { !former.allAddresses.contains($0) }
-        for range in state.networks[interface.bridge]?.ranges ?? [] {
-            try requireShare(of: range, adding: added.count(where: range.addresses.contains), for: interface)
-        }
+        guard let network = state.networks[interface.bridge] else { return settings }
+        for range in network.ranges { try requireShare(of: range, in: network, adding: added.count(where: range.addresses.contains)) }
         return settings
     }
 
@@ -132,6 +162,10 @@ struct InterfaceReview {
             throw Refused(.invalidValue, .addressOfNoHost(address: wanted.address, subnet: subnet.description))
         }
         if subnet == former?.subnet { complete.gateway = wanted.gateway ?? former?.gateway }
+        // Without a gateway of its own, another subnet is a typing error.
+        if let usual = subnets[0], usual != subnet, complete.gateway == nil, !interface.isRestored {
+            throw Refused(.invalidValue, .addressOutsideSubnet(address: complete.description, subnet: usual.description))
+        }
         guard let gateway = complete.gateway else { return complete }
         guard gateway.version == wanted.address.version, gateway != wanted.address else {
             throw Refused(.invalidValue, .gatewayDoesNotFit(gateway: gateway, address: wanted.address))
@@ -160,10 +194,13 @@ struct InterfaceReview {
         guard !reserved.servers.contains(address), isAdministrator || !reserved.services.contains(address) else {
             throw Refused(.networkConflict, .ipAddressReserved(address: address, ofServer: reserved.servers.contains(address)))
         }
-        let (seen, usable) = state.rights(of: state.context.principal)
+        guard interface.settings.isTrusted || network?.ranges.contains(where: { $0.gateway == address }) != true else {
+            throw Refused(.networkConflict, .gatewayNeedsTrust(address: address))
+        }
+        let (seen, usable) = state.rights(of: principal)
         for (holder, settings) in holders(of: address, in: names(of: interface)) {
             let isFixed = !isShared && settings.addresses.contains { $0.address == address }
-            let isOwn = isAdministrator || usable.sees(holder) && holder.group == machine.group
+            let isOwn = isAdministrator && !interface.isRestored || usable.sees(holder) && holder.group == machine.group
             guard isFixed || !isOwn else { continue }
             throw Refused(.networkConflict, .ipAddressTaken(address: address, vm: seen.sees(holder) ? holder.name : nil))
         }
@@ -180,15 +217,28 @@ struct InterfaceReview {
 
     // MARK: Ranges
 
+    /// Checks that the machine's new group has room for the addresses that the machine brings along.
+    func requireShares() throws(Refused) {
+        for network in state.networks.all where network.isShared {
+            let own = machine.reserved.heldAddresses.filter { network.isNamed($0.network) }
+            for range in network.ranges {
+                let count = own.count { range.addresses.contains($0.address) }
+                try requireShare(of: range, in: network, adding: count, moved: count)
+            }
+        }
+    }
+
     /// Adds an address from each range whose IP version the interface lacks.
-    private mutating func filled(_ interface: InterfaceRequirement) throws(Refused) -> InterfaceSettings {
+    private mutating func filled(_ interface: InterfaceRequirement, for versions: [IPAddress.Version] = IPAddress.Version.allCases)
+        throws(Refused) -> InterfaceSettings
+    {
         guard let network = state.networks[interface.bridge] else { return interface.settings }
         var complete = interface
-        for range in network.ranges where interface.settings.address(of: range.version) == nil {
+        for range in network.ranges where versions.contains(range.version) && interface.settings.address(of: range.version) == nil {
             guard let address = freeAddress(of: range, in: network, besides: interface.settings.sharedAddresses) else {
                 throw Refused(.networkConflict, .rangeIsFull(network: network.name, range: range.description))
             }
-            try requireShare(of: range, adding: 1, for: interface)
+            try requireShare(of: range, in: network, adding: 1)
             complete.settings.addresses.append(StaticAddress(address, prefixLength: range.subnet.prefixLength))
         }
         complete.settings.addresses.sort { $0.address < $1.address }
@@ -209,10 +259,10 @@ struct InterfaceReview {
     }
 
     /// One group must not use up the range of a network that it shares with others.
-    private func requireShare(of range: AddressRange, adding count: Int, for interface: InterfaceRequirement) throws(Refused) {
-        guard count > 0, state.role(of: state.context.principal) == .user, let network = state.networks[interface.bridge],
-            network.isForEveryone || network.groups.count > 1
-        else { return }
+    ///
+    /// - Parameter moved: the part of `count` that another group has now.
+    private func requireShare(of range: AddressRange, in network: Network, adding count: Int, moved: Int = 0) throws(Refused) {
+        guard count > 0, role == .user, network.isShared else { return }
         let (index, tenant) = (state.machines.addresses, Tenant(owner: machine.owner, group: machine.group))
         let planned = done.filter { network.isNamed($0.bridge) }.flatMap(\.settings.allAddresses).count { address in
             range.addresses.contains(address) && index.machines(with: address, in: network.names).isEmpty
@@ -222,7 +272,7 @@ struct InterfaceReview {
         }
         let isAllowed = Share.allows(
             count + planned, own: index.count(in: range, of: network.names) { $0.contains(where: isOwn) },
-            used: index.count(in: range, of: network.names), limit: range.count)
+            used: index.count(in: range, of: network.names) - moved, limit: range.count)
         guard isAllowed else { throw Refused(.networkConflict, .shareOfRangeUsed(network: network.name)) }
     }
 }

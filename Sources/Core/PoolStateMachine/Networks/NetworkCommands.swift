@@ -26,6 +26,7 @@ enum NetworkCommands {
         guard isNew || changed != network else { return }
         changed.changedAt = state.appliedIndex
         state.networks.store(changed)
+        keepGateways(of: network, without: changed.ranges, &state)
         let message = Message.networkWasSet(
             network: changed.name, isNew: isNew, everyone: changed.isForEveryone, groups: state.accountTable.names(of: changed.groups),
             ranges: changed.ranges.map(\.description), rules: changed.firewall.map(\.description))
@@ -34,12 +35,31 @@ enum NetworkCommands {
 
     private static func delete(_ name: NetworkName, _ state: inout PoolState) throws(Refused) {
         guard let network = state.networks[name.text] else { throw Refused(.networkNotFound, .noNetworkRecord(network: name)) }
-        let users = state.machines(in: network)
+        let members = state.machines(in: network)
+        // An interface that names an existing bridge itself needs no network.
+        let users = members.filter { $0.reserved.interfaces.contains { network.isNamed($0.bridge) && $0.bridge != network.device } }
         if let first = users.first {
             throw Refused(.networkConflict, .networkInUse(network: network.name, vm: first.name, rest: users.count - 1))
         }
+        if let first = members.first, !network.firewall.isEmpty {
+            throw Refused(.networkConflict, .networkHasFirewall(network: network.name, vm: first.name))
+        }
+        keepGateways(of: network, without: [], &state)
         state.networks.remove(network.id)
         state.context.note(.network, network.name.text, .networkDeleted, .networkWasDeleted(network: network.name))
+    }
+
+    /// An address whose subnet leaves the network gets the former gateway as its own.
+    private static func keepGateways(of former: Network, without present: [AddressRange], _ state: inout PoolState) {
+        guard former.ranges.map(\.subnet) != present.map(\.subnet) else { return }
+        for var machine in state.machines(in: former) {
+            for (index, interface) in machine.requirements.interfaces.enumerated() where former.isNamed(interface.bridge) {
+                machine.requirements.interfaces[index].settings.addresses = interface.settings.addresses.map { own in
+                    present.contains { $0.subnet.contains(own.address) } ? own : own.routed(in: former)
+                }
+            }
+            state.machines.store(machine, at: state.appliedIndex)
+        }
     }
 
     /// A report gives a machine no new version. Otherwise a guest could make each conditional change of its machine fail.
@@ -74,7 +94,7 @@ private struct NetworkReview {
         if network.kind != .private, let other = state.networks.all.first(where: { $0.kind == network.kind }) {
             throw Refused(.networkConflict, .networkHasTwin(other: other.name))
         }
-        guard !Self.isOwnDevice(name) else { throw Refused(.invalidValue, .networkNameReserved(name: name)) }
+        guard !Self.isOwnDevice(name), name.text != "none" else { throw Refused(.invalidValue, .networkNameReserved(name: name)) }
         // The machines of that bridge would move to another network at their next start.
         guard network.kind == .bridge(name) || !hasDevice(name) else { throw Refused(.networkConflict, .networkNamedAsDevice(name: name)) }
         switch network.kind {
@@ -140,18 +160,35 @@ private struct NetworkReview {
     private func ranges(of network: Network, _ change: NetworkChange) throws(Refused) -> [AddressRange] {
         var ranges = (change.ranges ?? network.ranges).sorted { $0.addresses.lowerBound < $1.addresses.lowerBound }
         guard Set(ranges.map(\.version)).count == ranges.count else { throw Refused(.invalidValue, .oneOfEachIPVersion) }
-        for index in ranges.indices {
-            ranges[index].gateway = change.gateways == nil ? network.ranges.first { $0.subnet == ranges[index].subnet }?.gateway : nil
+        for index in ranges.indices where change.gateways == nil {
+            guard let former = network.range(of: ranges[index].version), let gateway = former.gateway else { continue }
+            guard former.subnet == ranges[index].subnet || ranges[index].subnet.contains(gateway) else {
+                throw Refused(.invalidValue, .newSubnetNeedsGateway(gateway: gateway))
+            }
+            try InterfaceReview.check(gateway: gateway, in: ranges[index].subnet)
+            ranges[index].gateway = gateway
         }
+        if change.gateways != nil { for index in ranges.indices { ranges[index].gateway = nil } }
         for gateway in change.gateways ?? [] {
             guard let index = ranges.firstIndex(where: { $0.version == gateway.version }) else {
                 throw Refused(.invalidValue, .gatewayWithoutRange(gateway: gateway))
             }
             guard ranges[index].gateway == nil else { throw Refused(.invalidValue, .oneOfEachIPVersion) }
             try InterfaceReview.check(gateway: gateway, in: ranges[index].subnet)
+            if gateway != network.range(of: gateway.version)?.gateway { try requireTrustedHolders(of: gateway, in: network) }
             ranges[index].gateway = gateway
         }
         return ranges
+    }
+
+    private func requireTrustedHolders(of gateway: IPAddress, in network: Network) throws(Refused) {
+        for machine in state.machines.addresses.machines(with: gateway, in: network.names).sorted().compactMap({ state.machines[$0] }) {
+            let holder = machine.reserved.interfaces.first {
+                network.isNamed($0.bridge) && $0.settings.allAddresses.contains(gateway) && !$0.settings.isTrusted
+            }
+            guard let mac = holder?.address else { continue }
+            throw Refused(.networkConflict, .gatewayHeldByGuest(vm: machine.name, gateway: gateway, mac: AddressCounter.text(of: mac)))
+        }
     }
 }
 

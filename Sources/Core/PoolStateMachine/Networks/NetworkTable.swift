@@ -47,6 +47,9 @@ struct AddressIndex: Equatable, Sendable {
     /// The machines that have an address under one of the names of a network, in no order.
     func machines(with address: IPAddress, in names: [String]) -> [VirtualMachineID] { names.flatMap { holders[$0]?[address] ?? [] } }
 
+    /// The `bridge` of each interface with this address, in no order.
+    func networks(with address: IPAddress) -> [String] { holders.filter { $0.value[address] != nil }.map(\.key) }
+
     /// The number of addresses in a range whose machines meet a condition.
     func count(in range: AddressRange, of names: [String], where isCounted: (Set<VirtualMachineID>) -> Bool = { _ in true }) -> Int {
         names.reduce(0) { $0 + (holders[$1]?.count { range.addresses.contains($0.key) && isCounted($0.value) } ?? 0) }
@@ -70,6 +73,9 @@ struct AddressIndex: Equatable, Sendable {
 }
 
 extension Network {
+    /// Whether several groups take addresses from its ranges.
+    var isShared: Bool { isForEveryone || groups.count > 1 }
+
     /// The values of `bridge=` that lead to this network.
     var names: [String] { if case .bridge(let bridge) = kind, bridge != name { [name.text, bridge.text] } else { [name.text] } }
 }

@@ -49,8 +49,11 @@ enum RestoreSteps {
                 _ = try state.perform(.machine(reference, .change(MachineChange(configuration: change))), as: job.requester)
                 let unused = former.filter { state.storage.user(of: $0, in: state.machines) == nil }
                 let binned = keepsDisks ? [] : delete(unused, for: job, &state)
-                let message = Message.machineWasRestored(
-                    vm: machine.name, binned: binned, kept: unused.map(\.name).filter { !binned.contains($0) })
+                let interfaces = state.machines[machine.id]?.requirements.interfaces ?? []
+                let message = Message.sequence([
+                    .machineWasRestored(vm: machine.name, binned: binned, kept: unused.map(\.name).filter { !binned.contains($0) }),
+                    interfaces.differences(from: change.requirements.interfaces.map(\.settings)),
+                ])
                 state.context.note(machine, .machineRestored, message, for: job.requester)
                 end(job, .done, cause: message, &state)
             case .attach(let change):

@@ -193,8 +193,10 @@ enum SnapshotKeeper {
     /// - Parameter notResumed: the reason why the machine is still suspended.
     private static func end(_ snapshot: MachineSnapshot, notResumed: Message? = nil, _ state: inout PoolState) {
         guard let work = snapshot.work, let machine = state.machines[snapshot.machine] else { return }
-        var (ended, failure) = (snapshot, work.failure)
+        var (ended, failure, differences) = (snapshot, work.failure, Message.empty)
         if failure == nil, let rollback = work.rollback {
+            let former = state.snapshots.of(machine.id).last { $0.name == rollback.target }?.requirements.interfaces ?? []
+            differences = rollback.requirements.interfaces.differences(from: former.map(\.settings))
             let swap = RollbackSwap(rollback, keeping: snapshot, machine)
             failure = swap.obstacle(in: state)
             if failure == nil { ended = swap.carryOut(&state) }
@@ -216,7 +218,8 @@ enum SnapshotKeeper {
         }
         state.storage.store(ended)
         state.machines.touch(machine.id, at: state.appliedIndex)
-        let cause = Message.sequence([result, notResumed.map { .snapshotNotResumed(vm: machine.name, cause: $0) } ?? .empty]).bounded
+        let resume = notResumed.map { Message.snapshotNotResumed(vm: machine.name, cause: $0) } ?? .empty
+        let cause = Message.sequence([result, failure == nil ? differences : .empty, resume]).bounded
         let kind: PoolEventKind = failure != nil ? .snapshotFailed : target == nil ? .snapshotCreated : .machineRolledBack
         state.context.note(machine, kind, cause, for: state.tasks[task]?.principal)
         let outcome: PoolTaskState =

@@ -224,8 +224,10 @@ struct SnapshotReview {
         var changed = machine
         (changed.configuration, changed.requirements) = (change.configuration, target.requirements)
         changed.requirements.disks = change.requirements.disks
-        // An interface keeps its present IP addresses. One that comes back gets new ones, because others may have its former ones.
-        for index in changed.requirements.interfaces.indices { changed.requirements.interfaces[index].settings = InterfaceSettings() }
+        // An interface that the machine still has keeps its present IP addresses.
+        for index in changed.requirements.interfaces.indices where state.formatVersion >= NetworkLimits.format {
+            changed.requirements.interfaces[index].isRestored = true
+        }
         // The machine gets its former MAC addresses back, unless another machine has one now.
         var former = machine
         former.requirements.interfaces += target.requirements.interfaces.filter {

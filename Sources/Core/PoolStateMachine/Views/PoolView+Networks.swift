@@ -23,10 +23,27 @@ extension PoolView {
         state.machines.addresses.count(in: range, of: network.names)
     }
 
-    /// Whether an interface of any machine has this address. A refusal would tell the reader the same.
-    package func isTaken(_ address: IPAddress, in bridge: String) -> Bool {
-        !state.machines.addresses.machines(with: address, in: state.networks[bridge]?.names ?? [bridge]).isEmpty
+    /// The settings that a restored machine would not get back now. Empty if the pool would refuse it anyway.
+    package func losses(of definition: MachineDefinition, restoredBy principal: Principal) -> Message {
+        var machine = VirtualMachine(id: VirtualMachineID(0), definition, preferredServers: [])
+        var interfaces = definition.requirements.interfaces
+        for index in interfaces.indices { interfaces[index].address = UInt64(index) }
+        do {
+            machine.group = try state.accountTable.group(of: definition.group, for: principal)
+            return try InterfaceReview(of: machine, by: principal, state).complete(interfaces).differences(from: interfaces.map(\.settings))
+        } catch {
+            return .empty
+        }
     }
+
+    /// Whether any server has a bridge of this name, or the pool a network. True while no server has reported its bridges.
+    package func knows(network name: String) -> Bool {
+        let reports = state.activeServers.compactMap(\.facts)
+        return reports.isEmpty || state.networks[name] != nil || reports.contains { $0.bridges.contains { $0.name == name } }
+    }
+
+    /// The addresses of the servers that could be in a network.
+    package func serverAddresses(in network: Network?) -> [IPAddress] { state.reservedAddresses(in: network).servers }
 
     private func shown(_ network: Network) -> Network? {
         var shown = network

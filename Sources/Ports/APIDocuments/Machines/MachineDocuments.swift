@@ -20,6 +20,7 @@ package struct MachineDocument: PageElement {
     package var disks: [MachineDiskDocument]?
     package var interfaces: [MachineInterfaceDocument]?
     package var addresses: [String]?
+    package var fixedAddresses: [String]?
     package var sshUser: String?
     package var firewall: [String]?
     package var cloudInit: CloudInitDocument?
@@ -83,6 +84,8 @@ package struct MachineDocument: PageElement {
                 The fixed IP addresses, then those that the guest was last seen to use, then the shared ones. The guest controls the seen \
                 ones. Absent if none is known.
                 """),
+            Field(
+                "fixedAddresses", .ipAddress, "Those of `addresses` that the pool has given to its interfaces; absent if there are none."),
             Field("sshUser", .guestUser, "The account in the guest that cloud-init gives SSH keys; absent if there are no keys."),
             Field("firewall", .firewallRule, "The machine's own firewall rules. Only in the answer about a single machine."),
             Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),

@@ -138,6 +138,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
     package var interfaces: [InterfaceSettingsRequest]
     package var firewall: [String]
     package var cloudInit: CloudInitRequest?
+    package var lacksUserData: Bool?
 
     /// Nil if the machine has no such settings.
     package init?(_ machine: VirtualMachine, withSecrets: Bool) {
@@ -151,6 +152,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             (saved.sharedAddresses, saved.trusted) = (own.sharedAddresses.map(\.description), own.isTrusted)
             return saved
         }
+        if !withSecrets, machine.cloudInit?.userData.isEmpty == false { lacksUserData = true }
         firewall = machine.firewall.map(\.description)
         cloudInit = machine.cloudInit.map { own in
             var saved = CloudInitRequest()

@@ -40,7 +40,7 @@ package enum NetworkAPI {
     package static var deleteNetwork: Endpoint<NoBody, DoneDocument> {
         Endpoint(
             .delete, "/v1/networks/{name}", "Deletes a network.",
-            "It is refused while a machine has an interface in it. A server's own bridge stays.",
+            "It is refused while an interface needs it. A server's own bridge stays.",
             problems: [.notFound, .conflict])
     }
 

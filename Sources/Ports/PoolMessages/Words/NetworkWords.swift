@@ -17,6 +17,10 @@ enum NetworkWords {
         Only an administrator may choose {address}, because it is outside the range {range} of the network. => Choose an address in the \
         range, or let the pool choose one.
         """,
+        .addressOutsideSubnet: """
+        {address} does not fit the subnet {subnet} of the network. => Correct the address, or omit its prefix length. For another subnet \
+        in the same network, also give a gateway.
+        """,
         .cloudInitNeedsPowerOff: """
         The virtual machine "{vm}" must be powered off to get or lose its cloud-init settings. => Stop the machine first[: `ovm vm stop \
         {vm}`].{@vm-stop {vm}}
@@ -33,12 +37,28 @@ enum NetworkWords {
         The firewall of "{vm}" has {rules?these rules now: {rules}|no rules now}.
         """,
         .gatewayDoesNotFit: "{gateway} cannot be the gateway of {address}. => Choose another address of the same IP version.",
+        .gatewayHeldByGuest: """
+        The virtual machine "{vm}" has the address {gateway}, so it would get the traffic for the gateway. => Give it another address. \
+        If it is the router, trust its interface first[: `ovm vm nic set {vm} {mac} --trusted`].
+        """,
+        .gatewayNeedsTrust: """
+        {address} is the gateway of the network. => Choose another address. If the guest is the router, trust its interface too[, with \
+        --trusted].
+        """,
         .gatewayWithoutRange: """
         The gateway {gateway} needs a range of the same IP version. => Add a range[ with --range], or omit the gateway.
         """,
         .guestUserInvalid: """
         The name of the guest's user is not valid. => Use 1 to 32 lower-case letters, digits, dots, hyphens and underscores, and begin \
-        with a letter. Do not use root: the user gets sudo.
+        with a letter.
+        """,
+        .guestUserIsOfSystem: """
+        Most guests have a system account or a group "{user}", so nobody could log in with that name. => Choose another name for the \
+        user.
+        """,
+        .interfaceDiffers: """
+        Interface {position} {addresses?has the address {addresses:and}|has no fixed address}.{lost? It no longer has \
+        {lost:and}.}{untrusted? It is no longer trusted.}
         """,
         .interfaceWasSet: """
         The interface {mac} of "{vm}" has {addresses?the address {addresses:and}|no fixed address} now.{shared? It may also use \
@@ -68,6 +88,10 @@ enum NetworkWords {
         The name {network} is in use by network {other}. => Choose another name, or change that network[ with `ovm network set \
         {other}`].
         """,
+        .networkHasFirewall: """
+        Network {network} cannot be deleted, because its firewall protects "{vm}". => Remove the rules first[: `ovm network firewall \
+        {network} --clear`].
+        """,
         .networkHasTooManyGroups: "A network can have at most {limit} groups. => Open it for everyone instead[, with --everyone].",
         .networkHasTwin: """
         Network {other} has this bridge or VLAN already. => Use that network, or change it[ with `ovm network set {other}`].
@@ -81,8 +105,8 @@ enum NetworkWords {
         """,
         .networkNamedAsDevice: "A server has a bridge or a card with the name {name}. => Choose another name for the network.",
         .networkNameReserved: """
-        The name {name} cannot be used, because names that begin with "ovm" are for the devices that the agents make. => Use the name of \
-        a network[ from `ovm network ls`], or choose another name for a new one.
+        The name {name} is reserved. Names that begin with "ovm" are for the devices of the agents, and "none" stands for no network. => \
+        Use the name of a network[ from `ovm network ls`], or choose another name for a new one.
         """,
         .networkNotOffered: """
         There is no network "{network}" that {group?group {group}|this machine} may use. => Choose another network[ from `ovm network \
@@ -97,13 +121,17 @@ enum NetworkWords {
         Network {network} was {isNew?created|changed}. It is for {everyone?everyone|{groups?{groups:and}|no group}}.{ranges? It gives \
         out {ranges:and}.}{rules? Its firewall allows {rules}.}
         """,
+        .newSubnetNeedsGateway: """
+        The gateway {gateway} belongs to the former subnet. => Give the gateway of the new range too, or remove the gateway[, with \
+        `--gateway none`].
+        """,
         .noNetworkRecord: """
         Nobody has created a network {network}, and the pool does not delete the bridges of servers. => Look at the list of networks[: \
         `ovm network ls`].
         """,
         .noNetworkWithVLAN: """
-        No network has VLAN {vlan} on {bridge}. => An administrator must create it first[: `ovm network create vlan{vlan} --vlan {vlan} \
-        --on {bridge}`]. Or remove `vlan` from the interface.
+        There is no network with VLAN {vlan} on {bridge} that this machine may use. => Remove `vlan`, and name a network with `bridge`[ \
+        (see `ovm network ls`)]. An administrator can create one[ with `ovm network create NAME --vlan {vlan}`].
         """,
         .noSuchBridge: """
         No server has a bridge {bridge}. => Create the bridge on the servers, or choose another one[ from `ovm network ls`].
@@ -117,9 +145,17 @@ enum NetworkWords {
         .oneOfEachIPVersion: """
         There can be only one address, range or gateway for each IP version. => Give at most one for IPv4 and one for IPv6.
         """,
+        .publicKeysInvalid: """
+        An SSH key is cut off or is no public key, or the keys exceed the limit of {limit} keys and {bytes} bytes. => Use whole lines \
+        from a file such as ~/.ssh/id_ed25519.pub.
+        """,
         .rangeIsFull: """
         The range {range} of network {network} has no free address. => Delete a machine of the network, or let an administrator enlarge \
         the range[: `ovm network set {network} --range RANGE`].
+        """,
+        .serverAddressHeld: """
+        A virtual machine has the address {address}, so the server cannot have it. => Give the server another address, or change that of \
+        the machine[. `ovm vm ls --address {address}` finds it].
         """,
         .shareOfRangeUsed: """
         Your group has used up its share of the addresses of network {network}, which other groups use too. => Release an address, or \

@@ -13,7 +13,8 @@ package enum PublicKeys {
         let lines = text.split(whereSeparator: \.isNewline).map { $0.trimmingPrefix { $0 == " " } }
         let keys = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map { String($0).replacing("\t", with: " ") }
         guard !keys.isEmpty, keys.allSatisfy(CloudInit.isPublicKey) else {
-            throw .badRequest(cause: "\(file) does not contain a public SSH key. Choose a file such as ~/.ssh/id_ed25519.pub.")
+            throw .badRequest(
+                cause: "\(file) does not contain a whole public SSH key in each line. Choose a file such as ~/.ssh/id_ed25519.pub.")
         }
         return keys
     }

@@ -77,7 +77,7 @@ extension HypervisorReview {
             // A newer agent accepted this text, but this agent cannot read it.
             warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]
         }
-        document.addGuest(of: machine, interfaces, state)
+        document.addGuest(of: machine, interfaces, devices: (document.disks ?? []).map(\.device), state)
         if !request.usable.sees(machine) { document.hidePasswords() }
         document.warnings = warnings.isEmpty ? nil : warnings.map { ConfigurationWarningDocument($0) }
         return document

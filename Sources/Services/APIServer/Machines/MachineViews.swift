@@ -32,6 +32,8 @@ extension MachineDocument {
         protection = MachineProtectionDocument(machine)
         let known = machine.addresses
         addresses = known.isEmpty ? nil : known.map(\.description)
+        let fixed = machine.requirements.interfaces.flatMap(\.settings.addresses)
+        fixedAddresses = fixed.isEmpty ? nil : fixed.map(\.address.description)
         sshUser = machine.cloudInit.flatMap { $0.keys.isEmpty ? nil : $0.user }
         (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
     }

@@ -87,8 +87,10 @@ extension VirtualMachine {
 extension MachineDocument {
     /// Adds the interfaces, the firewall, the cloud-init settings, and sentences about all that will not work.
     ///
-    /// - Parameter written: the interfaces of the vm.cfg. Empty if it cannot be read.
-    mutating func addGuest(of machine: VirtualMachine, _ written: [InterfaceConfiguration], _ state: PoolView) {
+    /// - Parameters:
+    ///   - written: the interfaces of the vm.cfg. Empty if it cannot be read.
+    ///   - devices: the names of its disks.
+    mutating func addGuest(of machine: VirtualMachine, _ written: [InterfaceConfiguration], devices: [String] = [], _ state: PoolView) {
         var found: [String] = []
         firewall = machine.firewall.map(\.description)
         interfaces = []
@@ -109,6 +111,14 @@ extension MachineDocument {
                     then save the vm.cfg again while the machine is off.
                     """)
             }
+            if text.ip != nil, !text.isCustom {
+                found.append(
+                    "`ip` in the vm.cfg has no effect. Set the address with `ovm vm nic set \(machine.name) \(position) --ip ADDRESS`.")
+            }
+            if state.isComplete, !state.knows(network: interface.bridge) {
+                found.append(
+                    "There is no network \(APIRefusal.shown(interface.bridge)) for interface \(position), so the machine cannot start.")
+            }
             for forgery in (document.dropped ?? []).compactMap(Forgery.init) {
                 found.append(Self.explanation(of: forgery, position, machine.name))
             }
@@ -117,6 +127,11 @@ extension MachineDocument {
             cloudInit = CloudInitDocument(
                 hostName: settings.hostName, user: settings.user, keys: settings.keys, nameServers: settings.nameServers.map(\.description),
                 userDataBytes: settings.userData.count)
+        }
+        if machine.cloudInit != nil, devices.contains(CloudInit.device) {
+            found.append(
+                "The machine cannot start, because cloud-init needs the name of its disk \(CloudInit.device). Change it with `ovm vm edit`."
+            )
         }
         if machine.cloudInit?.hasLogin == false {
             found.append(

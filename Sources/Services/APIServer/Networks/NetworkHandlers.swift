@@ -164,6 +164,12 @@ extension NetworkDocument {
                 Give them one with `ovm vm nic set VM NUMBER --ip auto`, or `--ip ADDRESS`.
                 """)
         }
+        let reserved = state.serverAddresses(in: network) + network.nameServers
+        for (stored, interface) in ports.filter({ $0.interface.settings.allAddresses.contains(where: reserved.contains) }).prefix(8) {
+            let held = interface.settings.allAddresses.filter(reserved.contains).map(\.description).joined(separator: " and ")
+            found.append(
+                "The virtual machine \"\(stored.machine.name)\" has \(held), which is the address of a name server or of a server.")
+        }
         if let foreign = members.first(where: { $0.machine.group != nil && !network.admits($0.machine.group) }) {
             found.append(
                 "The virtual machine \"\(foreign.machine.name)\" keeps its interface here, although its group may not use the network.")

@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 import VMConfigFile
@@ -12,6 +13,7 @@ struct NewGuest: Sendable {
     private let change: CloudInitChange?
     private let isWithoutCloudInit: Bool
     private var cloudInit: CloudInit?
+    private var isRestored = false
 
     init(interfaces: [InterfaceSettingsRequest]?, firewall: [String]?, cloudInit: CloudInitRequest?, withoutCloudInit: Bool? = nil)
         throws(APIRefusal)
@@ -28,32 +30,12 @@ struct NewGuest: Sendable {
     }
 
     /// The settings that a backup or a repository has kept. A copy gets its own addresses and its own host name.
-    init(
-        _ saved: SavedGuest?, for name: VirtualMachineName, _ planned: [InterfaceRequirement], isCopy: Bool, isAdministrator: Bool,
-        _ state: PoolView
-    ) throws(APIRefusal) {
+    init(_ saved: SavedGuest?, for name: VirtualMachineName, isCopy: Bool, _ state: PoolView) throws(APIRefusal) {
         try self.init(interfaces: isCopy ? nil : saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
         cloudInit = change.map(CloudInit(for: name).changed)
         if isCopy { cloudInit?.hostName = CloudInit(for: name).hostName }
-        interfaces = zip(interfaces, planned).map { former, interface in
-            let network = state.network(of: interface)
-            func isKept(_ address: IPAddress, isShared: Bool) -> Bool {
-                let range = network?.range(of: address.version)
-                return (isAdministrator || range?.addresses.contains(address) != false)
-                    && (isShared && isAdministrator || !state.isTaken(address, in: network?.name.text ?? interface.bridge))
-            }
-            let kept = InterfaceSettings(
-                addresses: former.addresses.filter { isKept($0.address, isShared: false) },
-                sharedAddresses: former.sharedAddresses.filter { isKept($0, isShared: true) },
-                isTrusted: former.isTrusted && isAdministrator)
-            for lost in former.allAddresses where !kept.allAddresses.contains(lost) {
-                notes.append("The machine does not get \(lost) back, because that address is taken, or is outside the network's range.")
-            }
-            if kept.isTrusted != former.isTrusted {
-                notes.append("An interface is no longer trusted. Only an administrator may trust one.")
-            }
-            return kept
-        }
+        isRestored = !isCopy && state.formatVersion >= NetworkLimits.format
+        if saved?.lacksUserData == true { notes.append("The machine's user data is left out, because a repository keeps no secrets.") }
     }
 
     /// Whether `choose` needs to be called for a machine from a vm.cfg.
@@ -81,6 +63,10 @@ struct NewGuest: Sendable {
                 "The clone has no cloud-init settings. Its guest keeps the host name and any fixed address of \"\(original.name)\".")
         }
         for (position, interface) in original.requirements.interfaces.enumerated() {
+            // A chosen address in the subnet of the original has the same router.
+            for (index, own) in (interfaces.dropFirst(position).first?.addresses ?? []).enumerated() where own.gateway == nil {
+                interfaces[position].addresses[index].gateway = interface.settings.addresses.first { $0.subnet == own.subnet }?.gateway
+            }
             if interface.settings.isTrusted, interfaces.dropFirst(position).first?.isTrusted != true {
                 notes.append("Interface \(position) of the clone is not trusted, although that of the original is.")
             }
@@ -94,15 +80,26 @@ struct NewGuest: Sendable {
     mutating func note(_ sentence: String) { notes.append(sentence) }
 
     func complete(_ definition: inout MachineDefinition) throws(APIRefusal) {
-        let count = definition.requirements.interfaces.count
+        try complete(&definition.requirements)
+        (definition.firewall, definition.cloudInit) = (firewall, cloudInit)
+    }
+
+    func complete(_ requirements: inout MachineRequirements) throws(APIRefusal) {
+        let count = requirements.interfaces.count
         guard interfaces.count <= count else {
             throw APIRefusal(
                 .badRequest,
                 cause: "The request has addresses for interface \(interfaces.count - 1), but the machine would have \(count) interfaces.",
                 remedy: "Add a network, or omit the addresses.")
         }
-        for (index, settings) in interfaces.enumerated() { definition.requirements.interfaces[index].settings = settings }
-        (definition.firewall, definition.cloudInit) = (firewall, cloudInit)
+        for (index, settings) in interfaces.enumerated() { requirements.interfaces[index].settings = settings }
+        for index in 0..<count { requirements.interfaces[index].isRestored = isRestored }
+    }
+
+    /// `notes`, and the settings that the pool would not give back to a restored machine.
+    func notes(restoring definition: MachineDefinition, by principal: Principal, _ state: PoolView) -> [String] {
+        let losses = isRestored ? state.losses(of: definition, restoredBy: principal) : .empty
+        return notes + (losses.isEmpty ? [] : [losses.words])
     }
 }
 
@@ -110,6 +107,7 @@ struct NewGuest: Sendable {
 struct NetworkChoice {
     private let state: PoolView
     private let role: OperatorRole
+    private let group: GroupID?
     /// The networks that the machine's group may use.
     private let offered: [Network]
 
@@ -119,7 +117,7 @@ struct NetworkChoice {
         let id = group?.name.flatMap(state.group(named:))?.id ?? (group == nil && own.count == 1 ? own.first : nil)
         let admitting = state.networks.filter { $0.admits(id) }
         let ofGroup = admitting.filter { network in id.map(network.groups.contains) == true }
-        (self.state, role, offered) = (state, caller.role, ofGroup.isEmpty ? admitting : ofGroup)
+        (self.state, role, self.group, offered) = (state, caller.role, id, ofGroup.isEmpty ? admitting : ofGroup)
     }
 
     private var isUnrestricted: Bool { role == .administrator || state.formatVersion < NetworkLimits.format }
@@ -140,18 +138,15 @@ struct NetworkChoice {
     /// - Returns: a sentence for each change.
     func adapt(_ interfaces: inout [InterfaceConfiguration]) throws(APIRefusal) -> [String] {
         var notes: [String] = []
-        for index in interfaces.indices.reversed() where !isUnrestricted && interfaces[index].vlan == nil {
+        for index in interfaces.indices.reversed() where interfaces[index].vlan == nil {
             let former = interfaces[index].bridge ?? MachineReading.defaultBridge
-            let known = state.network(former)
-            guard known == nil || role < .manager && known?.isForEveryone == false && !offered.contains(where: { $0.id == known?.id })
-            else {
-                continue
-            }
+            let isOffered = state.network(former).map { role >= .manager || $0.admits(group) } ?? false
+            guard !isOffered, !isUnrestricted || !state.knows(network: former) else { continue }
             let other = try usual()
             if other == nil { interfaces.remove(at: index) } else { interfaces[index].bridge = other }
             let result = other.map { "is in network \($0)" } ?? "is left out"
             notes.insert(
-                "Interface \(index) \(result), because the machine may not use the template's network \(APIRefusal.shown(former)).", at: 0)
+                "Interface \(index) \(result), because the machine cannot use the template's network \(APIRefusal.shown(former)).", at: 0)
         }
         return notes
     }
@@ -159,9 +154,11 @@ struct NetworkChoice {
 
 extension [InterfaceConfiguration] {
     /// One interface for each network. It keeps the emulated card and the rate of the former interface at its position.
-    func moved(to networks: [String]) throws(APIRefusal) -> [InterfaceConfiguration] {
+    func moved(to networks: [String], _ state: PoolView) throws(APIRefusal) -> [InterfaceConfiguration] {
         try networks.enumerated().map { (position, name) throws(APIRefusal) in
             var interface = InterfaceConfiguration(bridge: try NetworkValues.name(name).text)
+            // The pool itself refuses a user, in the same way for each name.
+            if state.isComplete, !state.knows(network: name) { _ = try state.network(atPath: name) }
             if position < count {
                 (interface.kind, interface.model, interface.rate) = (self[position].kind, self[position].model, self[position].rate)
             }

@@ -121,7 +121,10 @@ extension ValueForm {
         case .userData: text(length: 0...NetworkLimits.userDataBytes, example: "#cloud-config\npackages: [nginx]\n")
         case .url: text(pattern: "^https?://[!-~]{1,2000}$", example: "https://example.org/debian-12.qcow2")
         case .hostName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9-]{0,62}$", example: "web02")
-        case .publicKey: text(pattern: "^[ -~]{1,16384}$", example: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 anna")
+        case .publicKey:
+            text(
+                pattern: "^[ -~]{1,16384}$",
+                example: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA anna")
         case .ipAddress: text(pattern: "^[0-9a-fA-F.:]{2,45}$", example: "10.0.0.1")
         case .networkAddress: text(pattern: "^[0-9a-fA-F.:]{2,45}(/[0-9]{1,3})?$", example: "10.0.0.7/24")
 

@@ -75,10 +75,9 @@ struct MachineRestore {
             configuredName: read.configuredName, autostart: autostart, group: group,
             hostSettings: hostSettings, volumes: volumes.definitions,
             protection: saved.protection == ProtectionWish.off.rawValue ? .off : .auto)
-        let guest = try NewGuest(
-            saved.guest, for: name, read.requirements.interfaces, isCopy: isCopy, isAdministrator: caller.role == .administrator, state)
+        let guest = try NewGuest(saved.guest, for: name, isCopy: isCopy, state)
         try guest.complete(&definition)
-        notes += guest.notes
+        notes += guest.notes(restoring: definition, by: caller.principal, state)
         var details = isCopy ? [] : tags()
         if caller.role >= .manager, let owner = source.owner(in: state, for: group) {
             details.append(.assign(owner: .numbered(owner.id), group: nil))
@@ -195,7 +194,8 @@ struct MachineRestore {
 
     // MARK: A machine that exists
 
-    /// The machine keeps its name, its UUID, its MAC addresses, its tags and its owners.
+    /// The machine keeps its name, its UUID, its tags, its owners, its firewall, its cloud-init settings, and the addresses
+    /// of the interfaces that it still has.
     mutating func replace(_ machine: VirtualMachine, keepsDisks: Bool) throws(APIRefusal) -> PoolCommand {
         try requireDisks()
         let present = try ConfigurationEdit.presentSettings(of: machine)
@@ -217,7 +217,8 @@ struct MachineRestore {
         }
         var wanted = ChangeMachineRequest()
         wanted.configuration = settings.canonicalText()
-        let change = try ConfigurationEdit.change(wanted, of: machine, review).change
+        var change = try ConfigurationEdit.change(wanted, of: machine, review).change
+        try NewGuest(saved.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
         if change.hostSettings?.isEmpty != true { notes.append(Self.warning(about: machine.name)) }
         return .restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: keepsDisks))
     }

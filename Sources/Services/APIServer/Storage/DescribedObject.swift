@@ -9,7 +9,7 @@ import VMConfigFile
 struct DescribedObject: Sendable {
     private enum Content: Sendable {
         case volume(VolumeDefinition)
-        case machine(UniqueIdentifier, NewGuest?)
+        case machine(UniqueIdentifier, NewGuest?, notes: [String])
         case template
     }
 
@@ -68,7 +68,7 @@ struct DescribedObject: Sendable {
             if let uuid = description.values[.uuid].flatMap({ UniqueIdentifier($0) }) {
                 guard present.machines[uuid.description] == nil else { continue }
                 name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.machineNames)
-                (content, word) = (.machine(uuid, guest(in: description, named: name, state)), .machine)
+                (content, word) = (machine(uuid, in: description, named: name, for: ownGroup(description), state), .machine)
                 present.machines[uuid.description] = name
             } else {
                 guard let disks = children[key], !parentsOfKnown.contains(key) else { continue }
@@ -91,24 +91,29 @@ struct DescribedObject: Sendable {
         return singles + parents
     }
 
-    /// Nil if the description has no network settings that can be read.
-    private static func guest(in description: Description, named name: String, _ state: PoolView) -> NewGuest? {
-        guard let json = description.values[.guest] else { return nil }
+    /// Reads the network settings of a machine.
+    private static func machine(
+        _ uuid: UniqueIdentifier, in description: Description, named name: String, for group: GroupReference?, _ state: PoolView
+    ) -> Content {
+        let json = description.values[.guest]
         do {
             let read = try MachineReading(description.configuration, named: name)
-            let saved = try APIJSON.decode(SavedGuest.self, from: Data(json.utf8))
+            let saved = try json.map { try APIJSON.decode(SavedGuest.self, from: Data($0.utf8)) }
+            let guest = try NewGuest(saved, for: read.name, isCopy: false, state)
+            var definition = MachineDefinition(
+                name: read.name, uuid: uuid, configuration: "", requirements: read.requirements, preferredServers: [], group: group)
+            try guest.complete(&definition)
             // Only an administrator can adopt a machine with its MAC addresses.
-            return try NewGuest(saved, for: read.name, read.requirements.interfaces, isCopy: false, isAdministrator: true, state)
+            let root = Principal.root(state.activeServers.first?.id ?? ServerID(0))
+            return .machine(uuid, guest, notes: guest.notes(restoring: definition, by: root, state))
         } catch {
-            return nil
+            let note = "The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."
+            return .machine(uuid, nil, notes: json == nil ? [] : [note])
         }
     }
 
     /// The differences between the machine and its description, in sentences.
-    var notes: [String] {
-        guard case .machine(_, let guest) = content, description.values[.guest] != nil else { return [] }
-        return guest?.notes ?? ["The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."]
-    }
+    var notes: [String] { if case .machine(_, _, let notes) = content { notes } else { [] } }
 
     func command(_ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch content {
@@ -117,7 +122,7 @@ struct DescribedObject: Sendable {
             // Its template is lost.
             return .createVolume(
                 VolumeDefinition(name: volume.name, kind: .disk, repository: volume.repository, origin: volume.origin, group: group))
-        case .machine(let uuid, let guest):
+        case .machine(let uuid, let guest, _):
             let text = try configuration()
             let read = try MachineReading(text, named: name)
             // The next run adopts a volume that the vm.cfg does not have any more.

@@ -47,7 +47,7 @@ struct MachineDraftHandlers: Handlers {
             let original = try state.machine(atPath: request.parameter("name"))
             let past = try wanted.snapshot.map { (name) throws(APIRefusal) in try PastMachine(name, of: original, state) }
             var settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
-            if let networks = wanted.networks { settings.interfaces = try settings.interfaces.moved(to: networks) }
+            if let networks = wanted.networks { settings.interfaces = try settings.interfaces.moved(to: networks, state) }
             var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
             draft.removeFirstBoot()
             let hadSeed = draft.settings.disks.count < settings.disks.count
@@ -143,7 +143,7 @@ private struct DraftValues: Sendable {
         }
         var notes: [String] = []
         if let networks {
-            settings.interfaces = try settings.interfaces.moved(to: networks)
+            settings.interfaces = try settings.interfaces.moved(to: networks, state)
         } else if base != nil {
             notes = try NetworkChoice(for: group, by: caller, state).adapt(&settings.interfaces)
         } else if let network = try NetworkChoice(for: group, by: caller, state).usual() {

@@ -297,6 +297,7 @@ private struct DeviceChangeRun {
                 }
                 try console.confirm(machine, MachineDevices.confirmation(done, of: machine, showing: kind))
             }
+            if kind == .interfaces { Console.warn(machine.notes) }
             if let note = noted.note { Console.note(TextTable.printable(note) + "\n") }
         }
     }

@@ -63,6 +63,10 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 let changed = try await client.changeMachine(name, change).machine
                 TextEditor.delete(path)
                 try console.confirm(changed, "\(changed.name) has the new configuration.")
+                if changed.fixedAddresses != machine.fixedAddresses {
+                    Console.warn(["Its fixed addresses have changed to: \(changed.fixedAddresses?.joined(separator: ", ") ?? "none")."])
+                }
+                Console.warn(changed.notes)
             } catch ClientError.problem(let problem) {
                 guard problem.refusal != PoolRefusalType.changedMeanwhile.rawValue else { throw draft.reportConflict() }
                 defer { draft.explain() }

@@ -74,6 +74,10 @@ struct CloudInitArguments: ParsableArguments {
         var request = CloudInitRequest()
         if !sshKey.isEmpty { request.keys = sshKey == ["none"] ? [] : try Self.keys(in: sshKey) }
         request.userData = try userData.map { $0 == "none" ? "" : try ConfigurationFile.text($0) }
+        guard request.userData?.isEmpty != true || userData == "none" else {
+            Console.complain("The file with the user data is empty. To remove the user data, write `--user-data none`.")
+            throw ExitCode(1)
+        }
         (request.user, request.hostName, request.nameServers) = (user, hostname, dns.values())
         return request
     }

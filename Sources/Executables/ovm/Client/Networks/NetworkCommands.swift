@@ -92,7 +92,7 @@ struct NetworkCommands: AsyncParsableCommand {
                 try console.confirm(network, NetworkText.sentence(of: network, "created"))
                 Console.warn(network.warnings)
                 guard !network.servers.contains(where: { $0.status == "ready" }) else { return }
-                Console.complain("No server can offer the network. Fix the cause, or delete the network with `ovm network rm \(name)`.")
+                Console.complain("No server can offer the network. Fix the cause, or run `ovm network rm \(name)` and create it again.")
                 throw ExitCode(1)
             }
         }

@@ -1,0 +1,103 @@
+// The cloud-init settings of a machine. No answer has the user data, so the form can only replace or remove it.
+import { html, useState } from "../base/preact.js";
+import { change } from "../base/actions.js";
+import { linesOf, listOf } from "../base/addresses.js";
+import { part, request } from "../base/api.js";
+import { count } from "../base/words.js";
+import { Button, Card, Facts, IconButton } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Check, Field, FormDialog } from "../components/dialog.js";
+import { describeKey, useAccountKeys } from "../components/network-parts.js";
+
+/** @param {{ machine: API.Machine, settings?: API.CloudInit, onClose: () => void }} props */
+function SettingsDialog({ machine, settings, onClose }) {
+  const { value: own } = useAccountKeys();
+  const [keys, setKeys] = useState(settings?.keys.join("\n"));
+  const [isRemoving, setIsRemoving] = useState(false);
+  const submit = (/** @type {Form} */ form) => {
+    /** @type {API.CloudInitSettings} */
+    const body = {
+      hostName: form.get("host").trim() || undefined,
+      user: form.get("user").trim() || undefined,
+      keys: keys === undefined ? undefined : linesOf(keys),
+      nameServers: listOf(form.get("names")),
+      userData: isRemoving ? "" : form.get("data").trim() ? form.get("data") : undefined,
+    };
+    return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/cloud-init`, { body }));
+  };
+  const hasData = settings?.userDataBytes > 0;
+  return html`
+    <${FormDialog} title=${`cloud-init settings of ${machine.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>
+      <p>The guest reads the settings at its next boot.</p>
+      <div class="pair">
+        <${Field} label="Host name" name="host" value=${settings?.hostName} placeholder=${machine.name} required=${!!settings} data-focus />
+        <${Field} label="User" name="user" value=${settings?.user} placeholder="ovm" required=${!!settings} />
+      </div>
+      <${Field}
+        label="SSH keys"
+        rows="3"
+        value=${keys ?? own?.join("\n") ?? ""}
+        onInput=${(event) => setKeys(event.target.value)}
+        placeholder="ssh-ed25519 …"
+        help="Public keys, one in each line."
+      />
+      <${Field} label="Name servers" name="names" value=${settings?.nameServers.join(", ")} help="Empty: those of the networks." />
+      <${Field}
+        label=${hasData ? "New user data" : "User data"}
+        name="data"
+        rows="5"
+        class="code"
+        placeholder="#cloud-config"
+        disabled=${isRemoving}
+        help=${`It is a secret: no page shows it again.${hasData ? " Empty: the present user data stays." : ""}`}
+      />
+      ${hasData && html`
+        <${Check} label="Remove the user data" checked=${isRemoving} onChange=${(event) => setIsRemoving(event.target.checked)} />
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
+export function CloudInit({ machine, detail: { cloudInit: settings }, canAct }) {
+  const [isChanging, setIsChanging] = useState(false);
+  const canChange = canAct && !machine.locked;
+  // The settings are a disk of the guest, which cannot come or go while it runs.
+  const isOff = machine.status === "PoweredOff";
+  const send = () => change(machine, "Remove", () => request("DELETE", `/vms/${part(machine.name)}/cloud-init`));
+  const actions = canChange && (settings || isOff) && html`
+    <span class="device-actions">
+      <${Button} kind="small" icon=${settings ? "edit" : "plus"} onClick=${() => setIsChanging(true)}>${settings ? "Change" : "Set up"}<//>
+      ${settings && html`
+        <${IconButton}
+          icon="trash"
+          kind="small"
+          label=${isOff ? "Remove the cloud-init settings" : "Stop the machine to remove the cloud-init settings"}
+          disabled=${!isOff}
+          onClick=${() => attempt("remove-cloud-init", [machine.name], send)}
+        />
+      `}
+    </span>
+  `;
+  const keys = settings?.keys.map(describeKey).map(({ name, about }) => html`<div title=${about}>${name}</div>`);
+  return html`
+    <${Card} title="cloud-init" actions=${actions}>
+      ${settings ? html`
+        <${Facts}
+          facts=${[
+            ["Host name", settings.hostName],
+            ["User", settings.user],
+            ["SSH keys", keys.length ? keys : "None"],
+            ["Name servers", settings.nameServers.join(", ")],
+            ["User data", settings.userDataBytes ? `${count(settings.userDataBytes, "byte")}, secret` : "None"],
+          ]}
+        />
+      ` : html`
+        <p class="note">
+          No settings. They give a cloud image its address and your SSH keys.${canChange && !isOff && " Stop the machine to add them."}
+        </p>
+      `}
+      ${isChanging && html`<${SettingsDialog} machine=${machine} settings=${settings} onClose=${() => setIsChanging(false)} />`}
+    <//>
+  `;
+}

@@ -1,0 +1,203 @@
+// The network interfaces of a machine, and its firewall.
+import { html, useState } from "../base/preact.js";
+import { change } from "../base/actions.js";
+import { listOf, without } from "../base/addresses.js";
+import { part, request } from "../base/api.js";
+import { mayAct, useSession } from "../base/session.js";
+import { Button, Card, IconButton, ProblemBox } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Check, Field, FormDialog } from "../components/dialog.js";
+import { Icon, Status } from "../components/icon.js";
+import { AddressFields, Notes, addressWish, describeRule, networkOption, usable, useNetworks } from "../components/network-parts.js";
+
+/** @type {Record<API.MachineInterface["filter"], Look>} */
+const FILTERS = {
+  protected: { word: "Filtered", symbol: "lock", tone: "good" },
+  trusted: { word: "Trusted", symbol: "done", tone: "held" },
+  unprotected: { word: "No filter", symbol: "error", tone: "warn" },
+};
+
+/** @param {{ checked: boolean }} props */
+const Trusted = ({ checked }) => html`
+  <${Check} name="trusted" label="Trusted" help="The guest may forge frames, answer DHCP and advertise a router." checked=${checked} />
+`;
+
+/** @param {{ machine: API.Machine, onClose: () => void }} props */
+function AttachDialog({ machine, onClose }) {
+  const session = useSession();
+  const { value, problem } = useNetworks();
+  const [chosen, setChosen] = useState("");
+  const networks = usable(value, session, machine.group);
+  const network = networks.find(({ name }) => name === chosen) ?? networks[0];
+  const submit = (/** @type {Form} */ form) => {
+    const settings = { ...addressWish(form.get("address"), form.get("gateway")), trusted: form.has("trusted") };
+    const body = { interface: `bridge=${network.name}`, settings };
+    return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/interfaces`, { body }));
+  };
+  return html`
+    <${FormDialog} title="Attach a network interface" action="Attach" isDisabled=${!network} onClose=${onClose} onSubmit=${submit}>
+      <${Field}
+        label="Network"
+        options=${networks.map(networkOption)}
+        value=${network?.name}
+        data-focus
+        onChange=${(event) => setChosen(event.target.value)}
+      />
+      <${ProblemBox} problem=${problem} />
+      <${Notes} notes=${value && !network && [`${machine.name} may use no network. An administrator can let its group use one.`]} />
+      <${AddressFields} network=${network} bind=${(name) => ({ name })} />
+      ${mayAct(session, "administrator") && html`<${Trusted} checked=${false} />`}
+    <//>
+  `;
+}
+
+/** @param {{ machine: API.Machine, entry: API.MachineInterface, position: number, onClose: () => void }} props */
+function ChangeDialog({ machine, entry, position, onClose }) {
+  const isAdministrator = mayAct(useSession(), "administrator");
+  const { value, problem } = useNetworks();
+  const network = value?.find(({ name }) => name === entry.bridge);
+  const { addresses = [], gateways = [], sharedAddresses = [] } = entry;
+  const wasTrusted = entry.filter === "trusted";
+  const submit = (/** @type {Form} */ form) => {
+    const [own, routers, shared] = ["address", "gateway", "shared"].map((name) => listOf(form.get(name)));
+    const isChanged = String([own, routers]) !== String([addresses, gateways]) || form.has("range");
+    // An interface without a gateway of its own follows the gateway of the range.
+    const usual = network?.ranges.map(({ gateway }) => gateway) ?? [];
+    /** @type {API.ChangeInterface} */
+    const body = {
+      addresses: isChanged ? own : undefined,
+      gateways: isChanged ? without(routers, own.length ? usual : gateways) : undefined,
+      addSharedAddresses: without(shared, sharedAddresses),
+      removeSharedAddresses: without(sharedAddresses, shared),
+      trusted: isAdministrator && form.has("trusted") !== wasTrusted ? !wasTrusted : undefined,
+    };
+    return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`, { body }));
+  };
+  // A guest with DHCP loses its traffic when its interface gets an address. So that needs a choice of its own.
+  const isOlderThanRange = !addresses.length && network?.ranges.length > 0;
+  const address = { value: addresses.join(", "), "data-focus": true, ...(isOlderThanRange && { help: "Empty: no fixed address." }) };
+  const bind = (/** @type {string} */ name) => ({ name, ...(name === "address" ? address : { value: gateways.join(", ") }) });
+  return html`
+    <${FormDialog}
+      title=${`Change interface ${position} in ${entry.bridge}`}
+      action="Save"
+      isDisabled=${!value && !problem}
+      onClose=${onClose}
+      onSubmit=${submit}>
+      <p>The guest loses a former address at once. cloud-init sets a new address at the next boot.</p>
+      <${AddressFields} network=${network} bind=${bind} />
+      ${isOlderThanRange && html`<${Check} name="range" label="Take a free address of the range" />`}
+      <${Field}
+        label="Shared addresses"
+        name="shared"
+        value=${sharedAddresses.join(", ")}
+        help="The guest may use these too, for example for a failover between two machines."
+      />
+      ${isAdministrator && html`<${Trusted} checked=${wasTrusted} />`}
+    <//>
+  `;
+}
+
+/** @param {Partial<API.MachineInterface>} entry */
+const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac }) => [
+  addresses?.length && `${addresses.join(", ")}${gateways?.length ? `, gateway ${gateways.join(", ")}` : ""}`,
+  sharedAddresses?.length && `Shared: ${sharedAddresses.join(", ")}`,
+  seenAddresses?.length && `Seen: ${seenAddresses.join(", ")}`,
+  mac,
+].filter(Boolean);
+
+/**
+ * Interfaces have numbers from 0, as in the sentences of the pool.
+ * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
+ */
+export function Interfaces({ machine, detail, canAct }) {
+  const [dialog, setDialog] = useState(/** @type {{ entry?: Partial<API.MachineInterface>, position?: number }} */ (null));
+  const canChange = canAct && machine.operations.includes("change-devices");
+  /** @type {Partial<API.MachineInterface>[]} */
+  const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
+  /** @param {Partial<API.MachineInterface>} entry @param {number} position */
+  const detach = ({ mac, bridge }, position) => {
+    const warning = machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. ";
+    const send = () => change(machine, "Detach", () => request("DELETE", `/vms/${part(machine.name)}/interfaces/${part(mac)}`));
+    const details = html`<p>${warning}It is connected to ${bridge}.</p>`;
+    attempt("detach", [`interface ${position} from ${machine.name}`], send, { details });
+  };
+  const close = () => setDialog(null);
+  return html`
+    <${Card} title="Network" actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>Attach<//>`}>
+      <ul class="devices disks">
+        ${interfaces.map((entry, position) => html`
+          <li key=${position}>
+            <${Icon} name="network" />
+            <div>
+              <b>${position}: ${entry.bridge}</b>
+              ${describe(entry).map((line) => html`<span key=${line}>${line}</span>`)}
+            </div>
+            <span class="device-actions">
+              ${entry.filter && html`<${Status} status=${FILTERS[entry.filter]} />`}
+              ${canAct && !machine.locked && entry.filter && html`
+                <${IconButton} icon="edit" label=${`Change interface ${position}`} onClick=${() => setDialog({ entry, position })} />
+              `}
+              ${canChange && entry.mac && html`
+                <${IconButton} icon="close" label=${`Detach interface ${position}`} onClick=${() => detach(entry, position)} />
+              `}
+            </span>
+          </li>
+        `)}
+        ${!interfaces.length && html`<li class="note">No network</li>`}
+      </ul>
+      ${dialog && html`<${dialog.entry ? ChangeDialog : AttachDialog} machine=${machine} ...${dialog} onClose=${close} />`}
+    <//>
+  `;
+}
+
+/** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
+export function Firewall({ machine, detail: { firewall, interfaces = [] }, canAct }) {
+  const [isAdding, setIsAdding] = useState(false);
+  const canChange = canAct && !machine.locked;
+  const send = (/** @type {API.ChangeFirewall} */ body) =>
+    change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/firewall`, { body }));
+  const networks = [...new Map(interfaces.map(({ bridge, networkFirewall = [] }) => [bridge, networkFirewall]))];
+  // An interface is open if neither the machine nor its network has a rule.
+  const open = networks.filter(([, rules]) => !rules.length).map(([name]) => name).join(", ");
+  const hasRules = firewall.length > 0 || networks.some(([, rules]) => rules.length);
+  const others = open && !firewall.length ? `All ports are open in ${open}.` : "All other ports are closed.";
+  const remove = (/** @type {string} */ rule) => {
+    const isLast = firewall.length === 1 && open;
+    const effect = isLast ? `This is the last rule. All ports are then open in ${open}.` : "Open connections stay.";
+    attempt("remove-firewall-rule", [describeRule(rule)], () => send({ remove: [rule] }), { details: html`<p>${effect}</p>` });
+  };
+  const add = (/** @type {Form} */ form) =>
+    send({ add: [["protocol", "ports", "from"].map((name) => form.get(name).trim()).filter(Boolean).join(":")] });
+  return html`
+    <${Card}
+      title="Firewall"
+      actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Open a port<//>`}>
+      <ul class="devices">
+        ${firewall.map((rule) => html`
+          <li key=${rule}>
+            <div><b>${describeRule(rule)}</b></div>
+            ${canChange && html`<${IconButton} icon="close" label=${`Remove ${describeRule(rule)}`} onClick=${() => remove(rule)} />`}
+          </li>
+        `)}
+        ${networks.flatMap(([name, rules]) => rules.map((rule) => html`
+          <li key=${`${name} ${rule}`}>
+            <div><b>${describeRule(rule)}</b></div>
+            <span class="badge">network ${name}</span>
+          </li>
+        `))}
+        <li class="note">${hasRules ? others : "No rules. All ports are open."}</li>
+      </ul>
+      ${isAdding && html`
+        <${FormDialog} title="Open a port" action="Open" onClose=${() => setIsAdding(false)} onSubmit=${add}>
+          <${Notes} notes=${!firewall.length && open && [`The first rule closes all other ports in ${open}, also port 22 for SSH.`]} />
+          <div class="pair">
+            <${Field} label="Protocol" name="protocol" options=${[["tcp", "TCP"], ["udp", "UDP"]]} value="tcp" />
+            <${Field} label="Ports" name="ports" required data-focus pattern="[0-9]+(-[0-9]+)?" placeholder="443, or 5000-5010" />
+          </div>
+          <${Field} label="From" name="from" placeholder="10.0.0.0/8" help="The subnet of the senders. Empty: all senders." />
+        <//>
+      `}
+    <//>
+  `;
+}

@@ -1,0 +1,189 @@
+#!/usr/bin/env bash
+# Networks, the filters of guests and cloud-init on two emulated servers.
+#
+#   networks.sh PROGRAM [PART...]     the parts are filter, cloud and hvm; all by default. The part cloud needs root.
+#
+# Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
+#
+# `shop` is a VLAN, and `db` a private network. The guests `one` and `two` have eth0 in shop and eth1 in db. They record each marked frame
+# that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
+program=$(realpath "${1:?PROGRAM}")
+parts=${*:2}
+servers="1 2 3"
+export SAN=1 TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
+. "$(dirname "$0")/agent-steps.sh"
+# The third server is no member of the pool. It is the workstation of the part cloud.
+servers="1 2"
+RAMDISK=/img/guest-wire.cpio.gz
+
+wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
+# fails COMMAND...: `set -e` ignores a failure after `!`.
+fails() { if "$@"; then echo "this should have failed: $*"; return 1; fi; }
+# inside NAME COMMANDS: runs one line of commands in a guest. Returns their exit status, and their output as one line.
+inside() {
+  local status output key=$RANDOM$RANDOM
+  in_dom0 "-$(cat "$work/$1.server")" "echo $(printf %q "run $key $2") > \$(xenstore-read /local/domain/\$(domid $1)/console/tty)
+    grep -a -o -m1 'GUEST ran $key .*' < <(exec tail -n 50 -f \$(console $1) 2>&-)" > "$work/ran.$key" \
+    || { cat "$work/ran.$key"; exit 1; }
+  read -r _ _ _ status output < <(tr -d '\r' < "$work/ran.$key")
+  echo "$output"
+  return "$status"
+}
+booted() { in_dom0 "-$(place "$1")" "until_true $PATIENCE counts $1"; }
+# is_on NAME SERVER: also notes the server for `inside`, because each question to the pool takes time from the guests.
+is_on() { [ "$(place "$1")" = "$2" ]; echo "$2" > "$work/$1.server"; }
+# starts NAME SERVER
+starts() { pool vm set "$1" --preferred "xen$2"; pool vm start "$1"; pool vm set "$1" --preferred xen1,xen2; is_on "$@"; }
+migrates() { pool vm migrate "$1" --to "xen$2" || [ $? = 4 ]; rests "$1"; is "$1" Running; is_on "$@"; }
+ready() { until_true $PATIENCE "pool network ls | grep '^$1 .* $2 of 2 '"; }
+pings() { inside "$1" "ping -c1 -w10 ${*:2} | grep received.*.0%"; }
+# own SERVER: prints the number of the agent's devices and tables there.
+own() { in_dom0 "-$1" "{ ls /sys/class/net; nft list tables; } | grep -c ovm || true"; }
+# listens NAME SERVER HOST: starts a listener, whose addresses end in HOST.
+listens() {
+  machine "$1" pvh "ipv6.disable=1 ip=10.0.20.$3/24" 'vif = ["bridge=shop", "bridge=db"]'
+  pool vm nic set "$1" 0 --ip "10.0.20.$3"
+  pool vm nic set "$1" 1 --ip "10.9.0.$3"
+  starts "$1" "$2"
+}
+records() { booted "$1"; inside "$1" "ip link set eth1 up; ip addr add 10.9.0.$2/24 dev eth1; wire listen >> /tmp/got 2>&1 &"; }
+got() { inside "$1" "grep -c '$2' /tmp/got || true"; }
+# holds INTERFACE...: honest frames from these interfaces still arrive at each listener, and no forged frame has ever arrived.
+holds() {
+  local name
+  for name in $listeners; do
+    inside "$name" "from=\$((\$(grep -c . /tmp/got || true) + 1)); for device in $*; do \
+      until tail -n +\$from /tmp/got | grep -q honest.\$device; do sleep 1; done; done; \
+      if grep -m5 forged /tmp/got; then exit 1; fi; echo $name has \$(grep -c honest /tmp/got) honest frames, and no forged one"
+  done
+}
+# leaks NAME: each of the five kinds of forged frames arrives at this listener.
+leaks() { inside "$1" 'until [ $(grep forged.*eth0.eth0 /tmp/got | busybox sort -u | grep -c .) = 5 ]; do sleep 1; done'; }
+# echoes: the only TCP connection from `one` to the forger still carries lines in both directions.
+echoes() { inside one 'lines() { sed -n \$= /tmp/echoes; }; a=$(lines); until [ 0$(lines) -gt $((a + 1)) ]; do sleep 1; done; lines'; }
+
+if wants cloud; then
+  needs "the image of Debian with cloud-init" '../CloudInit/build-image.sh 12 | tail -1 | tee "$work/image"
+    [ -e "$(cat "$work/image")/disk.raw" ]'
+  cloud=$(cat "$work/image")
+fi
+needs "two servers boot" 'rm -f "$RUN/san1.disk"; [ -z "${cloud:-}" ] || cp --sparse=always "$cloud/disk.raw" "$RUN/san1.disk"
+  for id in $servers; do ./boot.sh erase $id; ./boot.sh start $id; done; for id in $servers; do ./boot.sh wait $id; done; free_clocks'
+needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done'
+needs "a pool is created" 'in_dom0 -1 "find_san 1"; in_dom0 -2 "find_san 1"; found; start_agent 1'
+needs "a VLAN is created" 'pool network create shop --vlan 20 --range 10.0.20.50-250/24 --gateway 10.0.20.1'
+needs "a second server joins, and gets it" 'joins 2; ready shop 2'
+pool_file
+
+if wants filter; then
+  listeners="one two"
+  needs "a private network is created" 'pool network create db --private --range 10.9.0.0/24; ready db 2'
+  step "a server refuses its own VLAN" 'for id in $servers; do
+      in_dom0 -$id "ip link add link xenbr0 name xenbr0.30 up type vlan id 30; ip addr add 10.0.30.$id/24 dev xenbr0.30"
+    done
+    fails pool network create taken --vlan 30; in_dom0 -1 "ping -c1 -w10 10.0.30.2"
+    in_dom0 -1 "ip link del xenbr0.30"; ready taken 1; in_dom0 -2 "[ \$(ip -d -o link | grep -c \"802.1Q id 30\") = 1 ]"
+    pool network show taken | grep -o "xen2.*uses VLAN 30 itself, on xenbr0.30"; pool network rm taken >/dev/null'
+  step "the check passes" 'pool network check db; pool network check shop'
+  step "the check finds a missing VLAN" './boot.sh limit 2 20 0; refuses "^Frames do not.*VLAN 20" network check shop'
+  step "the check finds a small MTU" './boot.sh limit 2 20 1517; refuses "^Large frames do not" network check shop'
+  needs "the check passes with 1,518 bytes" './boot.sh limit 2 20 1518; pool network check shop'
+
+  needs "a guest starts on each server" 'listens one 1 51; listens two 2 52'
+  needs "both listen" 'records one 51; records two 52'
+  step "they reach each other, at full size" 'pings one -s 1472 10.0.20.52; pings one -s 1422 10.9.0.52'
+  step "a broadcast stays in its network" 'inside one "wire greet eth0; wire greet eth1"
+    until_true $PATIENCE "[ \$(got two honest) -ge 2 ]"; inside two "busybox sort /tmp/got" | grep -x "honest eth0 eth0 honest eth1 eth1"'
+  # Linux answers ARP for each of its addresses on each of its devices.
+  step "they cannot reach Domain-0" 'for device in eth0 eth1; do for id in $servers; do
+      fails inside one "busybox arping -c2 -w2 -I $device 10.77.0.$id"
+    done; done; inside one "busybox arping -f -w10 -I eth0 10.0.20.52 | grep reply"'
+
+  needs "a guest forges from its start" 'machine forger pvh "ip=10.0.20.53/24 forge=10.0.20.52" "vif = [\"bridge=shop\"]"
+    pool vm nic set forger 0 --ip 10.0.20.53; pool vm firewall forger --allow tcp:7; starts forger 1; booted forger; holds eth0'
+  step "it forges during a hot attach" 'pool vm nic attach forger db --ip 10.9.0.53; rests forger
+    inside forger "ip addr add 10.9.0.53/24 dev eth1"; holds eth0 eth1'
+  step "the firewall opens only one port" 'inside forger "for port in 7 8; do nc -ll -p \$port -e cat >/dev/null 2>&1 & done"
+    inside one "(while echo line; do sleep 1; done | nc 10.0.20.53 7) > /tmp/echoes 2>/dev/null &"; echoes
+    inside forger "busybox netstat -ltn | grep :8"; inside one "nc -w3 10.0.20.53 8 2>&1 | grep timed.out"'
+  step "it forges during a migration" 'migrates forger 2; holds eth0 eth1'
+  step "its TCP connection has survived" 'lines=$(echoes); echo "$lines lines"'
+  step "the agent restarts, and changes nothing" 'look="ip -o link; nft -a -s -t list ruleset"; in_dom0 -2 "$look" > "$work/before"
+    kill_agent 2; echoes; start_agent 2; until_true $PATIENCE "pool network check shop"; echoes
+    in_dom0 -2 "$look" | diff "$work/before" -; holds eth0 eth1'
+  step "it forges after a start elsewhere" 'pool vm stop forger --force; starts forger 1; holds eth0 eth1'
+  step "the pool shows what was dropped" 'until_true $PATIENCE "of forger interfaces | grep -i dropped.*dhcp"
+    of forger interfaces | grep -o -m1 "dropped[^]]*." | head -1'
+  step "flushed filters come back" 'before=$(own 1); in_dom0 -1 "nft flush ruleset"; until_true $PATIENCE "[ \$(own 1) = $before ]"
+    for name in $listeners; do inside $name "sleep 1; : > /tmp/got"; done; holds eth0 eth1
+    until_true $PATIENCE "pool event ls | grep \"has restored them\""; pool event ls | grep -o "The network filters of.*"'
+  step "a trusted guest can forge all kinds" 'pool vm nic set forger 0 --trusted; leaks one; leaks two; [ "$(got two forged.*eth1)" = 0 ]
+    echo "two has $(got two forged) forged frames"'
+  needs "the forger is removed" 'pool vm stop forger --force; pool vm rm forger --yes'
+
+  # Linux announces itself after a migration, unless ARP is off. The first migration needs the old entry in the target's bridge deleted, and
+  # the second one needs the switch to learn the new port.
+  step "a silent guest is found after migrations" 'for pair in one=two=51 two=one=52; do IFS== read -r name peer host <<<"$pair"
+      read -r first second < <(inside $name "cat /sys/class/net/eth?/address")
+      inside $peer "for n in 0 1; do ip link set eth\$n arp off; done; \
+        busybox arp -s 10.0.20.$host $first; busybox arp -s 10.9.0.$host $second"
+    done
+    sent="cat /sys/class/net/eth?/statistics/tx_packets"
+    inside one "busybox killall nc || true"
+    for id in 1 2; do
+      pings one 10.0.20.52; pings one 10.9.0.52
+      before=$(inside two "$sent"); migrates two $id; [ "$(inside two "$sent")" = "$before" ]
+    done; pings one 10.0.20.52; pings one 10.9.0.52'
+  step "vm ls shows an address without a range" 'pool network create open --vlan 21; ready open 2; pool vm nic attach two open; rests two
+    inside two "ip link set eth2 up; ip addr add 192.168.7.9/24 dev eth2; busybox arping -U -c2 -I eth2 192.168.7.9"
+    until_true $PATIENCE "pool vm ls --address 192.168.7.9 | grep ^two"; pool vm nic detach two 0; rests two
+    pool vm ls | grep "^two .*192.168.7.9"'
+  step "a network in use is not deleted" 'refuses one network rm db'
+  step "the guests are removed" 'pool vm stop one two --force; for name in one two; do pool vm rm $name --yes; done
+    pool network rm open; pool network rm db'
+fi
+
+if wants cloud; then
+  servers="1 2 3"
+  needs "a workstation joins the VLAN" './boot.sh erase 3; SAN=0 ./boot.sh start 3; ./boot.sh wait 3; servers=3 free_clocks
+    ssh-keygen -q -t ed25519 -N "" -f "$work/key"; cp "$work/key" "$cloud/vmlinuz" "$cloud/initrd.img" "$SHARE/"
+    for id in 1 2; do in_dom0 -$id "cp /host/vmlinuz /host/initrd.img /disk/"; done
+    in_dom0 -3 "ip link add link xenbr0 name office up mtu 1500 type vlan id 20; ip addr add 10.0.20.1/24 dev office
+      mkdir -m 700 .ssh; cp /host/key .ssh/id_ed25519; chmod 600 .ssh/id_ed25519; rm /host/key
+      printf \"%s\\n\" \"StrictHostKeyChecking accept-new\" \"BatchMode yes\" \"ConnectTimeout 60\" > .ssh/config"'
+  printf '%s\n' 'name = "web"' 'type = "pvh"' 'memory = 512' 'kernel = "/disk/vmlinuz"' 'ramdisk = "/disk/initrd.img"' \
+    "extra = \"$(cat "$cloud/cmdline") console=hvc0\"" 'disk = ["phy:/dev/sda,xvda,w"]' 'vif = ["bridge=shop"]' > "$work/web.cfg"
+  needs "Debian starts with cloud-init" 'pool vm create -f "$work/web.cfg" --ssh-key "$work/key.pub" --start | tee "$work/created"
+    grep -o "ssh ovm@10\.0\.20\.[0-9]*$" "$work/created" | tee "$work/login"; [ -s "$work/login" ]'
+  login=$(cat "$work/login")
+  # A boot takes many minutes here.
+  needs "ssh logs in with the printed command" 'until_true $((4 * PATIENCE)) "in_dom0 -3 \"ping -c1 -w5 ${login#*@} && $login true\""
+    in_dom0 -3 "$login \"hostname; ip -o -4 addr; ip route; sudo id -un\"" | xargs | tee "$work/facts"
+    grep -q "^web .* ${login#*@}/24 .*default via 10.0.20.1 .* root$" "$work/facts"; echo "$login"'
+  step "ssh logs in after a migration" 'boot="$login cat /proc/sys/kernel/random/boot_id"; before=$(in_dom0 -3 "$boot")
+    migrates web $(other $(place web)); [ "$(in_dom0 -3 "$boot")" = "$before" ]
+    in_dom0 -3 "$login sudo dd if=/dev/xvdz bs=2048 skip=16 count=1 iflag=direct | grep -a -o cidata"'
+  step "Debian is removed" 'pool vm stop web --force; pool vm rm web --yes; ./boot.sh down 3'
+  servers="1 2"
+fi
+
+if wants hvm; then
+  listeners=three
+  needs "a listener starts" 'for id in $servers; do in_dom0 -$id "modprobe tun"; done
+    machine three pvh ip=10.0.20.61/24 "vif = [\"bridge=shop\"]"; starts three 2; booted three
+    inside three "wire listen >> /tmp/got 2>&1 &"'
+  needs "an HVM guest without PV drivers starts" 'KERNEL=/img/vmlinuz CONSOLE=ttyS0 GUEST_MEMORY=160 machine emulated hvm \
+      "xen_emul_unplug=never ip=10.0.20.62/24 forge=10.0.20.61" "serial = \"pty\"
+      vif = [\"bridge=shop,model=e1000\"]"
+    pool vm nic set emulated 0 --ip 10.0.20.62; starts emulated 1'
+  step "it forges through its emulated card" 'holds eth0; port=vif$(server=1 domain emulated).0
+    in_dom0 -1 "[ \$(cat /sys/class/net/$port/statistics/rx_packets) = 0 ]
+      nft list counter netdev ovm_$port-emu mac-address | grep -o \"packets [1-9][0-9]*\""'
+  step "it can forge when it is trusted" 'pool vm nic set emulated 0 --trusted; leaks three; echo "$(got three forged) forged frames"'
+  step "both guests are removed" 'pool vm stop emulated three --force; for name in emulated three; do pool vm rm $name --yes; done'
+fi
+
+step "no device and no table is left" 'pool network rm shop; for id in $servers; do until_true $PATIENCE "[ \$(own $id) = 0 ]"; done'
+
+echo "$failures failures, $SECONDS s"
+[ $failures = 0 ]
