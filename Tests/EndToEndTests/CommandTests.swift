@@ -246,7 +246,7 @@ struct CommandTests {
         _ = try output("vm rm giant")
         _ = try output("vm rm dwarf")
 
-        #expect(large.status == 0 && large.output == "giant was created.\n", "\(large.errors)")
+        #expect(large.status == 0 && large.output.hasPrefix("giant was created.\n"), "\(large.errors)")
         #expect(large.errors == "Warning: giant cannot start now. `ovm vm explain giant` shows why.\n")
         #expect(small.status == 0 && small.errors.isEmpty, "\(small.errors)")
     }

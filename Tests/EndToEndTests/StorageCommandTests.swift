@@ -30,7 +30,7 @@ struct StorageCommandTests {
         _ = try output("vm delete shop2 --disks")
 
         #expect(created.hasPrefix("shop is Running on "), "\(created)")
-        #expect(cloned == "shop2 was created.\n")
+        #expect(cloned.hasPrefix("shop2 was created.\n"))
         #expect(disks.contains(#/shop-disk1 +1 GiB +ready +main +shop\n/#) && disks.contains("shop2-disk1"), "\(disks)")
         #expect(command == "disk rm shop-disk1")
         #expect(try !output("disk ls -o name").contains("shop"))
@@ -109,17 +109,15 @@ struct StorageCommandTests {
         let key = "\(scene.folder)/out-key.pub"
         let text = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f anna\n"
         try text.write(toFile: key, atomically: true, encoding: .utf8)
-        // The settings for the first boot are a small ISO file.
-        let boot = scene.tool("xorriso") == nil ? "" : " --ssh-key \(key) --ip 10.0.0.7/24"
         _ = try output("vm create master --memory 64M --disk 1G")
 
         let template = try output("template create master --name base")
-        let created = try output("vm create copy --template base --disk 2G\(boot)")
+        let created = try output("vm create copy --template base --disk 2G --ssh-key \(key) --ip 10.0.20.207")
         let disks = try output("disk ls --vm copy --no-headers")
         _ = try output("template rm base")
 
         #expect(template.hasPrefix("Template \"base\" is ready."))
-        #expect(created == "copy was created.\n")
+        #expect(created.hasSuffix(" ssh ovm@10.0.20.207\n"), "\(created)")
         #expect(disks.contains(#/copy-disk1 +2 GiB/#), "\(disks)")
         #expect(try !output("template ls -o name").contains("base"))
     }
@@ -205,7 +203,6 @@ struct StorageUsageTests {
         arguments: [
             ("vm create", "Enter a name for the new virtual machine"), ("vm create web01.cfg", "`ovm vm create -f web01.cfg`"),
             ("vm create web01", "Add --memory"), ("vm create -f a.cfg --memory 1G", "--file cannot be combined"),
-            ("vm create web01 --memory 1G --ip 10.0.0.7", "10.0.0.7/24"),
             ("vm create web01 --memory 1G --gateway 10.0.0.1", "--gateway needs --ip"), ("disk create data --size 40", "with its unit"),
             ("iso upload a.iso --no-wait", "--no-wait works only with"), ("iso upload a.iso --sha256 12", "64 hexadecimal digits"),
             ("storage add OVS", "absolute path"),

@@ -137,7 +137,8 @@ import Testing
         expectRefused(pool.scene.apply(.network(.create(bridge, .private, NetworkChange()))), .networkConflict)
         expectRefused(pool.scene.apply(.network(.delete(lan))), .networkConflict)
         pool.scene.apply(.deleteMachine(try machine("b").id))
-        #expect(pool.scene.apply(.network(.delete(lan))) == .done(.none) && (try addresses("a")) == ["10.5.0.1"])
+        #expect(pool.scene.apply(.network(.delete(lan))) == .done(.none))
+        #expect(try addresses("a") == ["10.5.0.1"])
     }
 
     @Test("a restored interface keeps what it may have, gets no address that it never had, and shares none with another group")
@@ -152,7 +153,7 @@ import Testing
         let interfaces = try machine("a").requirements.interfaces
         #expect(interfaces.map { $0.settings.allAddresses.map(\.description) } == [[], ["10.0.20.4"], ["10.0.20.3", "10.0.20.9"]])
         #expect(interfaces.differences(from: [without, taken, free].map(\.settings)).includes(.interfaceDiffers(position: "1")))
-        #expect(!interfaces.contains(where: \.isRestored))
+        #expect(interfaces.allSatisfy { !$0.isRestored })
     }
 
     @Test("another subnet needs its gateway, and present interfaces keep the former one")

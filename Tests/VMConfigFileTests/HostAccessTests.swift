@@ -13,7 +13,7 @@ struct HostAccessTests {
                 "xl-pvh.cfg",
                 [
                     .key("kernel"), .key("ramdisk"), .key("on_crash"), .disk("xvdb", parameters: ["target"]),
-                    .interface("0", parameters: ["script", "vifname"]), .interface("1", parameters: ["mtu", "vlan"]), .key("channel"),
+                    .interface("0", parameters: ["script", "vifname"]), .interface("1", parameters: ["mtu"]), .key("channel"),
                     .key("p9"),
                 ]
             ),

@@ -31,14 +31,14 @@ def test_the_whole_way(browser, pool):
     wait_for_colours(page)
     page.get_by_role("link", name="Back to shop01").click()
 
-    page.get_by_role("button", name="Stop").click()
-    page.get_by_role("dialog").get_by_role("button", name="Stop").click()
+    page.get_by_role("button", name="Stop", exact=True).click()
+    page.get_by_role("dialog").get_by_role("button", name="Stop", exact=True).click()
     expect(status).to_have_text("Off")
     page.get_by_role("button", name="Start").click()
     expect(status).to_have_text("Running")
-    page.get_by_role("button", name="Stop").click()
+    page.get_by_role("button", name="Stop", exact=True).click()
     page.get_by_label("Switch off now").check()
-    page.get_by_role("dialog").get_by_role("button", name="Stop").click()
+    page.get_by_role("dialog").get_by_role("button", name="Stop", exact=True).click()
     expect(status).to_have_text("Off")
 
     page.get_by_role("button", name="More actions").click()

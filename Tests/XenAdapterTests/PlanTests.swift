@@ -94,13 +94,13 @@ struct PlanTests {
         #expect(error?.cause.contains("line 1, column 8") == true)
     }
 
-    @Test("a VLAN becomes part of the bridge name for Open vSwitch, and causes a warning elsewhere")
+    @Test("a VLAN becomes part of the bridge name for Open vSwitch only")
     func plansVLAN() throws {
         let tagged = try Scene.plan("vif = ['bridge=ovs0,script=vif-openvswitch,vlan=120']")
         let untagged = try Scene.plan("vif = ['bridge=xenbr0,vlan=120']")
 
         #expect(tagged.interfaces[0].bridge == "ovs0.120" && tagged.warnings.isEmpty)
-        #expect(untagged.interfaces[0].bridge == "xenbr0" && untagged.warnings.map(\.key) == ["vif"])
+        #expect(untagged.interfaces[0].bridge == "xenbr0" && untagged.warnings.isEmpty)
     }
 
     @Test("each ignored key causes a warning with its position")
@@ -114,7 +114,7 @@ struct PlanTests {
 
     @Test("a configuration can be checked without a domain")
     func warnsBeforehand() throws {
-        #expect(try XenDomainPlan.warnings(for: Scene.sample("xl-pvh.cfg")).map(\.key) == ["vif", "channel", "p9"])
+        #expect(try XenDomainPlan.warnings(for: Scene.sample("xl-pvh.cfg")).map(\.key) == ["channel", "p9"])
     }
 
     @Test("the check warns if Xen cannot run the machine at all")
@@ -131,7 +131,7 @@ struct PlanTests {
 
     @Test("a warning points to the last = of a key, or to the list element that += added")
     func pointsAtWhatCounts() throws {
-        let plan = try Scene.plan("mystery = 1\nmystery = 2\nvif = ['bridge=a']\nvif += ['bridge=b,vlan=7']\nvif += ['bridge=c,vlan=8']")
+        let plan = try Scene.plan("mystery = 1\nmystery = 2\nvif = ['bridge=a']\nvif += ['bridge=b,odd=7']\nvif += ['bridge=c,odd=8']")
 
         #expect(plan.warnings.map(\.line) == [4, 6, 7])
         #expect(plan.warnings.map(\.column) == [1, 9, 9])

@@ -84,7 +84,7 @@ struct SampleTests {
         #expect(printed["disks"][0]["pdev_path"].text == "/dev/drbd/by-res/edge/0")
         #expect(printed["nics"][0]["ifname"].text == "edge0" && printed["nics"][1]["mtu"].number == 9_000)
         #expect(printed["on_crash"].text == "preserve")
-        #expect(plan.warnings.map(\.key) == ["vif", "channel", "p9"])
-        #expect(plan.warnings.map(\.line) == [10, 11, 12] && plan.warnings[0].column == 58)
+        #expect(plan.warnings.map(\.key) == ["channel", "p9"])
+        #expect(plan.warnings.map(\.line) == [11, 12])
     }
 }

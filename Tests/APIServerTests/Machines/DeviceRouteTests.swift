@@ -64,7 +64,7 @@ struct DeviceRouteTests {
                 MachineDiskDocument(device: "xvdb", path: "/OVS/data.img", isCDROM: false, isReadOnly: true),
                 MachineDiskDocument(device: "hdc", path: nil, isCDROM: true, isReadOnly: true),
             ])
-        #expect(machine.interfaces == [MachineInterfaceDocument(mac: "00:16:3e:00:00:01", bridge: "xenbr0", rateKbps: 1_000)])
+        #expect(machine.interfaces?.map { "\($0.mac) \($0.bridge) \($0.rateKbps)" } == ["00:16:3e:00:00:01 xenbr0 1000"])
         #expect(machine.asksForDisplay == false)
         #expect(listed.contains("web01") && !listed.contains("xvdb"))
     }

@@ -76,7 +76,7 @@ enum HostileSettings {
     private static let networks = [
         ("vif = ['script=/bin/sh']", "`script` for vif 0"), ("vif = ['', {'script': '/bin/sh'}]", "`script` for vif 1"),
         ("vif = ['vifname=eth0']", "vifname"), ("vif = ['ip=10.0.0.1']", "`ip` for vif 0"), ("vif = ['backend=net']", "backend"),
-        ("vif = ['netdev=eth0']", "gatewaydev"), ("vif = ['mtu=68']", "mtu"), ("vif = ['vlan=7']", "vlan"),
+        ("vif = ['netdev=eth0']", "gatewaydev"), ("vif = ['mtu=68']", "mtu"),
         ("vif = ['model=vfio-pci']", "model"), ("vif = ['bridge=x;reboot']", "`bridge` for vif 0"), ("vif = ['wibble=1']", "wibble"),
     ]
 

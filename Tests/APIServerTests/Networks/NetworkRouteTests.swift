@@ -166,7 +166,8 @@ import Testing
         let edited = try await scene.send(
             "PATCH", "/v1/vms/a", #"{"configuration": "name = 'a'\nvif = ['bridge=shop,mac=02:00:00:00:00:09']"}"#)
 
-        #expect(wrong.status == 404 && (try edited.document(MachineDocument.self).fixedAddresses) == ["10.0.20.50"])
+        #expect(wrong.status == 404)
+        #expect(try edited.document(MachineDocument.self).fixedAddresses == ["10.0.20.50"])
     }
 
     @Test("the check names the one server that hears nobody, and tells a small MTU from a missing VLAN")

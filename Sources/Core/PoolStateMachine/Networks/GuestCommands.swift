@@ -52,7 +52,7 @@ enum GuestCommands {
 
     /// Refuses a new server whose address a guest has. That guest would cut it off.
     static func requireFreeAddress(of joiner: NewServer, _ state: PoolState) throws(Refused) {
-        for address in Server(id: ServerID(0), joiner).knownAddresses {
+        for address in Server(id: ServerID(1), joiner).knownAddresses {
             let networks = state.machines.addresses.networks(with: address)
             guard networks.contains(where: { state.networks[$0]?.kind != .private }) else { continue }
             throw Refused(.networkConflict, .serverAddressHeld(address: address))

@@ -137,7 +137,7 @@ extension CloudInitDocument: NamedDocument {
 
 extension PoolClient {
     /// Waits until each server that answers has tried to make a new network, or until the time has passed.
-    package func settled(_ network: NetworkDocument, within time: Duration = .seconds(20)) async throws -> NetworkDocument {
+    package func settled(_ network: NetworkDocument, within time: Duration = .seconds(60)) async throws -> NetworkDocument {
         let end = ContinuousClock.now + time
         var present = network
         while present.servers.contains(where: { $0.status == "pending" }), ContinuousClock.now < end {

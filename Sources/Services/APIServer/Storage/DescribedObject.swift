@@ -104,7 +104,7 @@ struct DescribedObject: Sendable {
                 name: read.name, uuid: uuid, configuration: "", requirements: read.requirements, preferredServers: [], group: group)
             try guest.complete(&definition)
             // Only an administrator can adopt a machine with its MAC addresses.
-            let root = Principal.root(state.activeServers.first?.id ?? ServerID(0))
+            let root = Principal.root(state.activeServers.first?.id ?? ServerID(1))
             return .machine(uuid, guest, notes: guest.notes(restoring: definition, by: root, state))
         } catch {
             let note = "The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."

@@ -92,6 +92,10 @@ struct NetworkCommands: AsyncParsableCommand {
                 try console.confirm(network, NetworkText.sentence(of: network, "created"))
                 Console.warn(network.warnings)
                 guard !network.servers.contains(where: { $0.status == "ready" }) else { return }
+                if network.servers.contains(where: { $0.status == "pending" }) {
+                    Console.complain("The servers are still making the network. See the result with `ovm network show \(name)`.")
+                    throw ExitCode(4)
+                }
                 Console.complain("No server can offer the network. Fix the cause, or run `ovm network rm \(name)` and create it again.")
                 throw ExitCode(1)
             }
