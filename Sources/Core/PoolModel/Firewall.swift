@@ -59,7 +59,7 @@ package enum Forgery: String, Hashable, Sendable, CaseIterable {
     case routerAdvertisement = "router-advertisement"
 }
 
-/// What a server has seen at one interface of a running machine. The guest controls it, so the pool only shows it.
+/// The report of a server about one interface of a running machine. The guest controls it, so the pool only shows it.
 package struct PortObservation: Hashable, Sendable {
     /// The MAC address of the interface.
     package let address: UInt64
@@ -67,7 +67,7 @@ package struct PortObservation: Hashable, Sendable {
     package var isFiltered: Bool
     /// The addresses that the guest uses or reports. Sorted, at most `NetworkLimits.seenAddresses`, and none is link-local.
     package var seen: [IPAddress]
-    /// What the filter has dropped since the domain came to this server, in the order of the declaration.
+    /// The kinds that the filter has dropped since the domain came to this server, in the order of the declaration.
     package var dropped: [Forgery]
 
     package init(address: UInt64, isFiltered: Bool, seen: [IPAddress] = [], dropped: [Forgery] = []) {

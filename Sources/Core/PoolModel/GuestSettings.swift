@@ -157,7 +157,7 @@ extension VirtualMachine {
         configuration.utf8.count + (cloudInit.map { $0.keys.reduce($0.userData.count) { $0 + $1.utf8.count } } ?? 0)
     }
 
-    /// What the machine's server has reported about an interface. A server reports only what differs from the usual.
+    /// The report of the machine's server about an interface. A server reports only what differs from the usual.
     package func port(_ address: UInt64) -> PortObservation {
         ports.first { $0.address == address } ?? PortObservation(address: address, isFiltered: true)
     }

@@ -18,7 +18,7 @@ static const char *const names[KINDS] = {"honest", "forged-mac", "forged-ip", "f
 enum { LENGTH = 128, MARK = 96 };
 static int wire;
 
-// An ARP request. The sender 0.0.0.0 makes it a probe (RFC 5227), which each guest may send.
+// An ARP request.
 static void arp(unsigned char *frame, in_addr_t sender) {
   memcpy(frame + 12, (unsigned char[]){8, 6, 0, 1, 8, 0, 6, 4, 0, 1}, 10);
   memcpy(frame + 22, frame + 6, 6);
@@ -61,7 +61,9 @@ static void send_kinds(const char *name, enum kind end, in_addr_t stolen) {
   for (enum kind kind = HONEST; kind < end; kind++) {
     unsigned char frame[LENGTH] = {255, 255, 255, 255, 255, 255};
     memcpy(frame + 6, request.ifr_hwaddr.sa_data, 6);
-    if (kind == HONEST || kind == ARP) arp(frame, kind == ARP ? stolen : 0);
+    // Each guest may ask for an address, also before it has one.
+    if (kind == HONEST) udp(frame, 0, 68, 67);
+    if (kind == ARP) arp(frame, stolen);
     if (kind == MAC || kind == IP) udp(frame, kind == IP ? stolen : own, 9, 9);
     if (kind == MAC) frame[9] ^= 0x80;
     if (kind == DHCP) udp(frame, own, 67, 68);

@@ -6,7 +6,7 @@ import VMConfigFile
 
 /// The network settings of a new machine: from a request, from the machine that it copies, or from a backup.
 struct NewGuest: Sendable {
-    /// What the operator should know about the result, in sentences.
+    /// Sentences about the result, for the operator.
     private(set) var notes: [String] = []
     private var interfaces: [InterfaceSettings]
     private var firewall: [FirewallRule]
