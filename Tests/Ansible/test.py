@@ -211,7 +211,7 @@ class DocumentTests(unittest.TestCase):
 
         self.assertEqual([re.search(r"changed=(\d+)", output)[1] for output in outputs], ["2", "2", "0"])
         self.assertEqual(graph.split(), ["@large:", "|--web1"])
-        self.assertEqual(re.findall(r"^\w+ \w+", (FOLDER / "arguments").read_text(), re.MULTILINE), ["pool show", "network ls"])
+        self.assertEqual(re.findall(r"^\w+ \w+", (FOLDER / "arguments").read_text(), re.MULTILINE), ["pool show"])
 
     def test_the_installed_collection_has_the_help_of_each_plugin(self):
         path = dict(ANSIBLE_COLLECTIONS_PATH=f"{FOLDER}/installed")
