@@ -139,7 +139,7 @@ if wants filter; then
     until_true $PATIENCE "pool vm ls --address 192.168.7.9 | grep ^two"; pool vm nic detach two 0; rests two
     pool vm ls | grep "^two .*192.168.7.9"'
   step "a network in use is not deleted" 'refuses one network rm db'
-  step "the guests are removed" 'pool vm stop one two --force; for name in one two; do pool vm rm $name --yes; done
+  step "the guests are removed" 'pool vm stop one two --force --yes; for name in one two; do pool vm rm $name --yes; done
     pool network rm open; pool network rm db'
 fi
 
@@ -180,7 +180,7 @@ if wants hvm; then
     in_dom0 -1 "[ \$(cat /sys/class/net/$port/statistics/rx_packets) = 0 ]
       nft list counter netdev ovm_$port-emu mac-address | grep -o \"packets [1-9][0-9]*\""'
   step "it can forge when it is trusted" 'pool vm nic set emulated 0 --trusted; leaks three; echo "$(got three forged) forged frames"'
-  step "both guests are removed" 'pool vm stop emulated three --force; for name in emulated three; do pool vm rm $name --yes; done'
+  step "both guests are removed" 'pool vm stop emulated three --force --yes; for name in emulated three; do pool vm rm $name --yes; done'
 fi
 
 step "no device and no table is left" 'pool network rm shop; for id in $servers; do until_true $PATIENCE "[ \$(own $id) = 0 ]"; done'
