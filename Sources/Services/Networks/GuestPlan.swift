@@ -19,7 +19,7 @@ struct GuestPlan {
         (filter.own, filter.shared) = (interface.settings.addresses.map(\.address), interface.settings.sharedAddresses)
         filter.firewall = ListChange(added: machine.firewall).applied(to: network?.firewall ?? [])
         if forbidden[interface.bridge] == nil {
-            let reserved = state.reservedAddresses(in: network)
+            let reserved = ReservedAddresses(in: network, state)
             forbidden[interface.bridge] = (reserved.servers + reserved.services).map { $0...$0 } + (network?.ranges.map(\.addresses) ?? [])
         }
         filter.forbidden = forbidden[interface.bridge] ?? []

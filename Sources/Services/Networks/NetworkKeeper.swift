@@ -38,8 +38,8 @@ package actor NetworkKeeper {
         var (kept, pauses) = (NetworkPlan?.none, 0)
         repeat {
             let server = server
-            guard case .value(let plan, _) = await pool.read(kept == nil ? .linearizable : .stale, { state, _ in state.plan(of: server) })
-            else { continue }
+            let read = await pool.read(kept == nil ? .linearizable : .stale) { state, _ in NetworkPlan(of: server, state) }
+            guard case .value(let plan, _) = read else { continue }
             pauses += 1
             guard plan != kept || pauses >= Self.pausesOfReview else { continue }
             let before = states
@@ -119,9 +119,9 @@ package actor NetworkKeeper {
     }
 }
 
-extension PoolState {
-    fileprivate func plan(of server: ServerID) -> NetworkPlan {
-        let peers = networks.all.isEmpty ? [] : activeServers.filter { $0.id != server && !$0.isWitness }.map(\.peerHost)
-        return NetworkPlan(networks: networks.all, own: servers[server]?.peerHost ?? "", peers: Set(peers).sorted())
+extension NetworkPlan {
+    fileprivate init(of server: ServerID, _ state: PoolState) {
+        let peers = state.networks.all.isEmpty ? [] : state.activeServers.filter { $0.id != server && !$0.isWitness }.map(\.peerHost)
+        self.init(networks: state.networks.all, own: state.servers[server]?.peerHost ?? "", peers: Set(peers).sorted())
     }
 }

@@ -190,7 +190,7 @@ struct InterfaceReview {
             throw Refused(.administratorNeeded, .addressOutsideRange(address: address, range: range.description))
         }
         // A router or a name server can be a guest.
-        let reserved = state.reservedAddresses(in: network)
+        let reserved = ReservedAddresses(in: network, state)
         guard !reserved.servers.contains(address), isAdministrator || !reserved.services.contains(address) else {
             throw Refused(.networkConflict, .ipAddressReserved(address: address, ofServer: reserved.servers.contains(address)))
         }
@@ -248,7 +248,7 @@ struct InterfaceReview {
 
     /// The address that has been free longest. Caches of ARP and DNS, and a machine on a silent server, may still have a newer one.
     private func freeAddress(of range: AddressRange, in network: Network, besides own: [IPAddress]) -> IPAddress? {
-        let (names, index, reserved) = (network.names, state.machines.addresses, state.reservedAddresses(in: network))
+        let (names, index, reserved) = (network.names, state.machines.addresses, ReservedAddresses(in: network, state))
         let planned = done.filter { names.contains($0.bridge) }.flatMap(\.settings.allAddresses)
         let excluded = Set(reserved.servers + reserved.services + planned + own)
         func isFree(_ address: IPAddress) -> Bool { !excluded.contains(address) && index.machines(with: address, in: names).isEmpty }

@@ -35,7 +35,7 @@ enum NetworkCommands {
 
     private static func delete(_ name: NetworkName, _ state: inout PoolState) throws(Refused) {
         guard let network = state.networks[name.text] else { throw Refused(.networkNotFound, .noNetworkRecord(network: name)) }
-        let members = state.machines(in: network)
+        let members = network.machines(in: state)
         // An interface that names an existing bridge itself needs no network.
         let users = members.filter { $0.reserved.interfaces.contains { network.isNamed($0.bridge) && $0.bridge != network.device } }
         if let first = users.first {
@@ -52,7 +52,7 @@ enum NetworkCommands {
     /// An address whose subnet leaves the network gets the former gateway as its own.
     private static func keepGateways(of former: Network, without present: [AddressRange], _ state: inout PoolState) {
         guard former.ranges.map(\.subnet) != present.map(\.subnet) else { return }
-        for var machine in state.machines(in: former) {
+        for var machine in former.machines(in: state) {
             for (index, interface) in machine.requirements.interfaces.enumerated() where former.isNamed(interface.bridge) {
                 machine.requirements.interfaces[index].settings.addresses = interface.settings.addresses.map { own in
                     present.contains { $0.subnet.contains(own.address) } ? own : own.routed(in: former)
@@ -153,7 +153,7 @@ private struct NetworkReview {
             throw Refused(.invalidValue, .mtuOutOfRange(least: NetworkLimits.mtus.lowerBound, most: NetworkLimits.mtus.upperBound))
         }
         // A guest that runs would lose its large packets, or the server would lose the network under it.
-        guard let running = state.machines(in: network).first(where: { $0.placement != nil || $0.savedState != nil }) else { return }
+        guard let running = network.machines(in: state).first(where: { $0.placement != nil || $0.savedState != nil }) else { return }
         throw Refused(.networkConflict, .mtuOfBusyNetwork(network: network.name, vm: running.name))
     }
 

@@ -80,18 +80,23 @@ extension Network {
     var names: [String] { if case .bridge(let bridge) = kind, bridge != name { [name.text, bridge.text] } else { [name.text] } }
 }
 
-extension PoolState {
-    /// The addresses that no guest gets by itself in a network. Nil stands for a bridge without a record.
-    package func reservedAddresses(in network: Network?) -> (servers: [IPAddress], services: [IPAddress]) {
-        (
-            network?.kind == .private ? [] : Set(activeServers.flatMap(\.knownAddresses)).sorted(),
-            network.map { $0.ranges.compactMap(\.gateway) + $0.nameServers } ?? []
-        )
-    }
+/// The addresses that no guest gets by itself in a network.
+package struct ReservedAddresses {
+    package let servers: [IPAddress]
+    /// The gateways and the name servers.
+    package let services: [IPAddress]
 
-    /// The machines that have an interface in a network, or are getting one. Sorted by number.
-    func machines(in network: Network) -> [VirtualMachine] {
-        machines.stored.filter { $0.machine.reserved.interfaces.contains { network.isNamed($0.bridge) } }.map(\.machine)
+    /// - Parameter network: nil for a bridge without a record.
+    package init(in network: Network?, _ state: PoolState) {
+        servers = network?.kind == .private ? [] : Set(state.activeServers.flatMap(\.knownAddresses)).sorted()
+        services = network.map { $0.ranges.compactMap(\.gateway) + $0.nameServers } ?? []
+    }
+}
+
+extension Network {
+    /// The machines that have an interface in the network, or are getting one. Sorted by number.
+    func machines(in state: PoolState) -> [VirtualMachine] {
+        state.machines.stored.filter { $0.machine.reserved.interfaces.contains { isNamed($0.bridge) } }.map(\.machine)
             .sorted { $0.id < $1.id }
     }
 }

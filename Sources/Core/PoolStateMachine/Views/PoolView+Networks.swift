@@ -43,7 +43,7 @@ extension PoolView {
     }
 
     /// The addresses of the servers that could be in a network.
-    package func serverAddresses(in network: Network?) -> [IPAddress] { state.reservedAddresses(in: network).servers }
+    package func serverAddresses(in network: Network?) -> [IPAddress] { ReservedAddresses(in: network, state).servers }
 
     private func shown(_ network: Network) -> Network? {
         var shown = network
