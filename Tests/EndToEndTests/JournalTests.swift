@@ -66,7 +66,7 @@ struct JournalTests {
         let processes = try FileManager.default.contentsOfDirectory(atPath: "/proc").compactMap { Int32($0) }.map { ChildProcess(pid: $0) }
         let host = try #require(processes.first { $0.isRunning(with: "simulated-host") && $0.isRunning(with: directory) })
         host.send(SIGKILL)
-        try pool.scene.eventually("the host of \(server) to be gone") { !host.isRunning(with: directory) }
+        try pool.scene.eventually("the host of \(server) to be gone") { host.hasEnded }
         let gone = Int64(DispatchTime.now().uptimeNanoseconds)
         _ = try pool.scene.start("simulated-host", "--data", directory)
         return gone

@@ -22,7 +22,7 @@ final class KilledPool {
             // The demonstration's agents are replaced, because this process can only wait for its own children.
             let agent = ChildProcess(pid: try #require(server.pid))
             agent.send(SIGKILL)
-            try scene.eventually("the agent of \(server.name) to end") { !agent.isRunning(with: "agent") }
+            try scene.eventually("the agent of \(server.name) to end") { agent.hasEnded }
             try start(server.name)
         }
     }

@@ -32,6 +32,16 @@ package struct ChildProcess: Hashable, Sendable {
         return bytes.prefix(count).split(separator: 0).contains { String(decoding: $0, as: UTF8.self) == word }
     }
 
+    /// Whether all threads of the process have ended. Its command line is gone earlier, while it still has its locks and its ports.
+    package var hasEnded: Bool {
+        guard let file = fopen("/proc/\(pid)/status", "r") else { return true }
+        defer { fclose(file) }
+        var bytes = [UInt8](repeating: 0, count: 4_096)
+        let count = fread(&bytes, 1, bytes.count, file)
+        let lines = String(decoding: bytes.prefix(count), as: UTF8.self).split(separator: "\n")
+        return lines.isEmpty || lines.contains("Threads:\t1") && lines.contains { $0.hasPrefix("State:\tZ") }
+    }
+
     package func send(_ signal: Int32) { kill(pid, signal) }
 
     /// Collects the exit status of a child that has ended.
