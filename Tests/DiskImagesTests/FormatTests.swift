@@ -26,7 +26,7 @@ struct FormatTests {
         let member = try #require(contents.members.first)
         try await tool.convert(member, of: image, to: workshop.path("draft")) { _ in }
 
-        #expect(contents.members.count == 1 && contents.machine == nil)
+        #expect(contents.members.count == 1 && contents.machines.isEmpty)
         #expect(member.name == "upload" && member.format == format && member.offset == 0 && member.size == Mebibytes(8))
         #expect(try workshop.read("draft") == disk)
         // 12 KiB of data, in blocks of 4 KiB.

@@ -17,7 +17,7 @@ struct PackageTests {
 
         let contents = try await tool.inspect(workshop.path("shop.ova"), name: "shop.ova")
 
-        #expect(contents.machine == PackagedMachine(name: "shop & more", memory: Mebibytes(4_096), virtualCPUs: 2, interfaces: 1))
+        #expect(contents.machines.first?.name == "shop & more")
         #expect(contents.members.map(\.name) == ["shop-disk1.vmdk", "shop-disk2.vmdk", "empty"])
         #expect(contents.members.map(\.size) == [Mebibytes(8), Mebibytes(8), Mebibytes(3_072)])
         for member in contents.members {

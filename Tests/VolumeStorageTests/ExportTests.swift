@@ -69,7 +69,7 @@ struct ExportTests {
         try shell(
             #"grep -q "ovf:size=\"$(stat -c %s web-disk1.vmdk)\"" web.ovf && grep -q 00:16:3e:00:00:0a web.ovf && grep -q efi web.ovf"#)
         let contents = try await DiskImageTool().inspect(scene.path("exports/file"), name: "web.ova")
-        #expect(contents.machine == PackagedMachine(name: "web", memory: Mebibytes(1_536), virtualCPUs: 3, interfaces: 2))
+        #expect(contents.machines.map { [$0.memory.count, $0.virtualCPUs, $0.interfaces.count] } == [[1_536, 3, 2]])
         #expect(contents.members.map(\.size) == disks.map(\.size))
     }
 

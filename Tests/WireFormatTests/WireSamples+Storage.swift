@@ -78,7 +78,13 @@ extension WireSamples {
     static let contents = PackageContents(
         members: PackageMember.Format.allCases.map {
             PackageMember(name: "disk.\($0.rawValue)", format: $0, offset: 1_536, length: .max, size: Mebibytes(1 << 30))
-        }, machine: PackagedMachine(name: "web01", memory: Mebibytes(512), virtualCPUs: 2, interfaces: 1))
+        }, machines: [packaged])
+
+    private static var packaged: PackagedMachine {
+        var machine = PackagedMachine(name: "web01", memory: Mebibytes(512), virtualCPUs: 2)
+        machine.interfaces = [.init(network: "")]
+        return machine
+    }
 
     private static func volumes() throws -> [VolumeDefinition] {
         let original = VolumeReference.named(try #require(VolumeName("debian")))

@@ -24,7 +24,7 @@ package struct DiskImageTool: Sendable {
             try stop.check()
             var members: [PackageMember] = []
             for member in contents.members { members.append(try look(at: member, of: path, in: file, stop)) }
-            return PackageContents(members: members, machine: contents.machine)
+            return PackageContents(members: members, machines: contents.machines)
         }
     }
 

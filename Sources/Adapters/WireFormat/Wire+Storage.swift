@@ -269,12 +269,22 @@ extension WireTemplateRequest {
         self.template = WireField.text(template)
         switch request {
         case .approve(let isApproved): approve = isApproved
+        case .change(let wanted):
+            change = .with {
+                ($0.name, $0.description_p) = (wanted.name.text, wanted.description)
+                $0.configuration = WireChangeConfiguration(wanted.configuration)
+            }
         case .delete: delete = true
         }
     }
 
     func model() throws(WireError) -> TemplateRequest {
         switch request {
+        case .change(let wire):
+            return .change(
+                TemplateChange(
+                    name: try WireField.machineName(wire.name, "template.name"), description: wire.description_p,
+                    configuration: try wire.configuration.model()))
         case .approve(let isApproved): return .approve(isApproved)
         case .delete: return .delete
         case nil: throw .unknown("template.request")

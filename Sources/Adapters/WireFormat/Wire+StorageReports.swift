@@ -3,46 +3,6 @@ import SwiftProtobuf
 
 // The reports of servers about storage jobs.
 
-extension WirePackageContents {
-    init(_ contents: PackageContents) {
-        self.init()
-        members = contents.members.map { member in
-            .with {
-                $0.name = member.name
-                $0.format = member.format.rawValue
-                $0.offset = member.offset
-                $0.length = member.length
-                $0.isUnrecognised = member.isUnrecognised
-                $0.mebibytes = Int64(member.size.count)
-            }
-        }
-        guard let known = contents.machine else { return }
-        machine = .with {
-            $0.name = known.name
-            $0.mebibytes = Int64(known.memory.count)
-            $0.virtualCpus = Int64(known.virtualCPUs)
-            $0.interfaces = Int64(known.interfaces)
-        }
-    }
-
-    func model() throws(WireError) -> PackageContents {
-        let found = try members.converted { (wire) throws(WireError) in
-            guard let format = PackageMember.Format(rawValue: wire.format) else { throw .unknown("package.format") }
-            var member = PackageMember(
-                name: wire.name, format: format, offset: wire.offset, length: wire.length,
-                size: try WireField.size(wire.mebibytes, "package.mebibytes"))
-            member.isUnrecognised = wire.isUnrecognised
-            return member
-        }
-        guard hasMachine else { return PackageContents(members: found) }
-        let described = PackagedMachine(
-            name: machine.name, memory: try WireField.size(machine.mebibytes, "packaged_machine.mebibytes"),
-            virtualCPUs: try WireField.amount(machine.virtualCpus, "packaged_machine.virtual_cpus"),
-            interfaces: try WireField.amount(machine.interfaces, "packaged_machine.interfaces"))
-        return PackageContents(members: found, machine: described)
-    }
-}
-
 extension WireStorageFindings {
     init(_ findings: StorageFindings) {
         self.init()

@@ -116,6 +116,8 @@ extension PoolCommand {
     package var minimumFormat: Int {
         switch self {
         case .network: NetworkLimits.format
+        case .createMachine(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
+        case .createTemplate(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
         case .createMachine(let definition) where definition.hasNetworkSettings: NetworkLimits.format
         case .restore(.create(let command, let details)): details.reduce(max(4, command.minimumFormat)) { max($0, $1.minimumFormat) }
         case .machine(_, .changeDevice(let change)) where change.interfaces.haveNetworkSettings: NetworkLimits.format
@@ -169,12 +171,18 @@ extension PoolCommand {
         case .backup: BackupLimits.format
         case .alerts(.configure), .alerts(.report), .alerts(.delivered): 3
         case .template(_, .approve), .template(_, .delete): 1
+        case .template(_, .change): 5
         }
     }
 }
 
 extension MachineDefinition {
     fileprivate var hasNetworkSettings: Bool { cloudInit != nil || !firewall.isEmpty || requirements.interfaces.haveNetworkSettings }
+}
+
+extension VolumeDefinition {
+    /// Whether it is an ISO file from a package.
+    package var isImportedCD: Bool { if case .imported = origin { kind == .iso } else { false } }
 }
 
 extension [InterfaceRequirement] {

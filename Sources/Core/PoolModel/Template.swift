@@ -72,8 +72,23 @@ package struct TemplateDefinition: Hashable, Sendable {
 /// A client's request about one template.
 package enum TemplateRequest: Hashable, Sendable {
     case approve(Bool)
+    case change(TemplateChange)
     /// Deletes the template with its volumes. Machines that were made from it stay.
     case delete
+}
+
+/// The new values of a template. Its disks stay, and so do the machines that were made from it.
+package struct TemplateChange: Hashable, Sendable {
+    package let name: TemplateName
+    package let description: String
+    /// Its basis is `Template.changedAt`, and it keeps no domain.
+    package let configuration: ConfigurationChange
+
+    package init(name: TemplateName, description: String, configuration: ConfigurationChange) {
+        self.name = name
+        self.description = description
+        self.configuration = configuration
+    }
 }
 
 /// The content of a seed image that was a volume, before data format 5. Only old entries of the log have it. `CloudInit` replaces it.
@@ -93,73 +108,5 @@ package struct FirstBoot: Hashable, Sendable {
         self.address = address
         self.gateway = gateway
         self.nameServers = nameServers
-    }
-}
-
-/// The content of an uploaded package, as a server has found it.
-package struct PackageContents: Hashable, Sendable {
-    /// The disk images, in the order of the machine's disks. At most 64.
-    package let members: [PackageMember]
-    /// The machine that the package describes. Nil if the package is a single disk image.
-    package let machine: PackagedMachine?
-
-    package init(members: [PackageMember], machine: PackagedMachine? = nil) {
-        self.members = members
-        self.machine = machine
-    }
-}
-
-/// One disk image within a package.
-package struct PackageMember: Hashable, Sendable {
-    /// The formats that can be imported. The words are those of `qemu-img -f`.
-    package enum Format: String, Hashable, Sendable, CaseIterable {
-        case raw, qcow2, vmdk
-        case vhd = "vpc"
-        case vhdx
-
-        /// Recognises a disk image by its first 8 bytes. Nil for all other files, also for raw disks.
-        package init?(beginningWith bytes: [UInt8]) {
-            let signatures: [(Format, [UInt8])] = [
-                (.qcow2, Array("QFI".utf8) + [0xFB]), (.vmdk, Array("KDMV".utf8)), (.vhdx, Array("vhdxfile".utf8)),
-                (.vhd, Array("conectix".utf8)),
-            ]
-            guard let found = signatures.first(where: { bytes.starts(with: $0.1) }) else { return nil }
-            self = found.0
-        }
-    }
-
-    /// The name within the package, at most 255 bytes.
-    package let name: String
-    package let format: Format
-    /// The place of the image within the package, in bytes.
-    package let offset: Int64
-    package let length: Int64
-    /// The size of the disk that a guest sees.
-    package let size: Mebibytes
-    /// Whether it is raw data without a known and complete partition table or file system. Only an explicit request imports it.
-    package var isUnrecognised = false
-
-    package init(name: String, format: Format, offset: Int64 = 0, length: Int64, size: Mebibytes) {
-        self.name = name
-        self.format = format
-        self.offset = offset
-        self.length = length
-        self.size = size
-    }
-}
-
-/// The virtual machine that an OVA file describes.
-package struct PackagedMachine: Hashable, Sendable {
-    package let name: String
-    package let memory: Mebibytes
-    package let virtualCPUs: Int
-    /// The number of network interfaces.
-    package let interfaces: Int
-
-    package init(name: String, memory: Mebibytes, virtualCPUs: Int, interfaces: Int) {
-        self.name = name
-        self.memory = memory
-        self.virtualCPUs = virtualCPUs
-        self.interfaces = interfaces
     }
 }

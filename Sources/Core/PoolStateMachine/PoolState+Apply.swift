@@ -115,7 +115,7 @@ extension PoolState {
         case .volume(let volume, .move(let repository)): try DiskMover.move(volume, to: repository, &self)
         case .volume(let volume, let request): try storage.carryOut(request, on: volume, surroundings, &context)
         case .createTemplate(let definition): try createTemplate(definition)
-        case .template(let template, let request): try storage.carryOut(request, on: template, surroundings, &context)
+        case .template(let template, let request): try TemplateCommands.carryOut(request, on: template, &self)
         case .storageReported(let job, let server, let session, let attempt, let result):
             try reportStorage(job, server, session, attempt, result)
 

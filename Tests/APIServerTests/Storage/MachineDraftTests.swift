@@ -113,10 +113,11 @@ struct MachineDraftTests {
     @Test("a template from a package has a disk for each disk image, and boots as hvm or pvh")
     func packages() async throws {
         let members = ["a.vmdk", "b.vmdk"].map { PackageMember(name: $0, format: .vmdk, length: 10, size: Mebibytes(40)) }
-        let machine = PackagedMachine(name: "app", memory: Mebibytes(3_000), virtualCPUs: 4, interfaces: 2)
+        var machine = PackagedMachine(name: "app", memory: Mebibytes(3_000), virtualCPUs: 4)
+        (machine.interfaces, machine.disks) = ([.init(network: ""), .init(network: "")], members.map(\.name))
         try await storage.make(
             #"{"name": "app.ova", "kind": "package", "url": "https://example.org/app.ova"}"#,
-            StorageFindings(contents: PackageContents(members: members, machine: machine)))
+            StorageFindings(contents: PackageContents(members: members, machines: [machine])))
 
         let usual = try await storage.scene.send("POST", "/v1/templates", #"{"name": "app", "fromPackage": "app.ova"}"#)
         let light = try await storage.scene.send(

@@ -32,7 +32,7 @@ enum PackageReader {
             }
             members.append(member)
         }
-        return PackageContents(members: members, machine: packaged(machine))
+        return PackageContents(members: members, machines: packaged(machine).map { [$0] } ?? [])
     }
 
     private static func read(_ descriptor: ForeignBytes) throws(VolumeError) -> MachineDescriptor {
@@ -79,7 +79,7 @@ enum PackageReader {
     private static func packaged(_ machine: MachineDescriptor) -> PackagedMachine? {
         machine.memory.map {
             PackagedMachine(
-                name: PlainText.shown(machine.name), memory: $0, virtualCPUs: machine.virtualCPUs, interfaces: machine.interfaces)
+                name: PlainText.shown(machine.name), memory: $0, virtualCPUs: machine.virtualCPUs)
         }
     }
 }

@@ -4470,15 +4470,55 @@ nonisolated struct WireTemplateRequest: Sendable {
     set {request = .delete(newValue)}
   }
 
+  var change: WireTemplateChange {
+    get {
+      if case .change(let v)? = request {return v}
+      return WireTemplateChange()
+    }
+    set {request = .change(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
     case approve(Bool)
     case delete(Bool)
+    case change(WireTemplateChange)
 
   }
 
   init() {}
+}
+
+nonisolated struct WireTemplateChange: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  var description_p: String {
+    get {_storage._description_p}
+    set {_uniqueStorage()._description_p = newValue}
+  }
+
+  var configuration: WireChangeConfiguration {
+    get {_storage._configuration ?? WireChangeConfiguration()}
+    set {_uniqueStorage()._configuration = newValue}
+  }
+  /// Returns true if `configuration` has been explicitly set.
+  var hasConfiguration: Bool {_storage._configuration != nil}
+  /// Clears the value of `configuration`. Subsequent reads from it will return its default value.
+  mutating func clearConfiguration() {_uniqueStorage()._configuration = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A disk image within an uploaded package.
@@ -4499,6 +4539,49 @@ nonisolated struct WirePackageMember: Sendable {
 
   var isUnrecognised: Bool = false
 
+  var isPacked: Bool = false
+
+  var isCd: Bool = false
+
+  var firmware: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePackagedInterface: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var network: String = String()
+
+  var address: UInt64 {
+    get {_address ?? 0}
+    set {_address = newValue}
+  }
+  /// Returns true if `address` has been explicitly set.
+  var hasAddress: Bool {self._address != nil}
+  /// Clears the value of `address`. Subsequent reads from it will return its default value.
+  mutating func clearAddress() {self._address = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _address: UInt64? = nil
+}
+
+nonisolated struct WireImportOmission: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: String = String()
+
+  var subject: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4515,11 +4598,43 @@ nonisolated struct WirePackagedMachine: Sendable {
 
   var virtualCpus: Int64 = 0
 
+  /// Only before data format 5: the number of interfaces.
   var interfaces: Int64 = 0
+
+  var size: String = String()
+
+  var summary: String = String()
+
+  var uuid: WireUuid {
+    get {_uuid ?? WireUuid()}
+    set {_uuid = newValue}
+  }
+  /// Returns true if `uuid` has been explicitly set.
+  var hasUuid: Bool {self._uuid != nil}
+  /// Clears the value of `uuid`. Subsequent reads from it will return its default value.
+  mutating func clearUuid() {self._uuid = nil}
+
+  var firmware: String = String()
+
+  var system: String = String()
+
+  var domainType: String = String()
+
+  var networks: [WirePackagedInterface] = []
+
+  var disks: [String] = []
+
+  var drives: [String] = []
+
+  var omissions: [WireImportOmission] = []
+
+  var configuration: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _uuid: WireUuid? = nil
 }
 
 nonisolated struct WirePackageContents: Sendable {
@@ -4529,122 +4644,122 @@ nonisolated struct WirePackageContents: Sendable {
 
   var members: [WirePackageMember] = []
 
-  var machine: WirePackagedMachine {
-    get {_machine ?? WirePackagedMachine()}
-    set {_machine = newValue}
-  }
-  /// Returns true if `machine` has been explicitly set.
-  var hasMachine: Bool {self._machine != nil}
-  /// Clears the value of `machine`. Subsequent reads from it will return its default value.
-  mutating func clearMachine() {self._machine = nil}
+  var machines: [WirePackagedMachine] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
-
-  fileprivate var _machine: WirePackagedMachine? = nil
 }
 
-nonisolated struct WireStorageFindings: @unchecked Sendable {
+nonisolated struct WireStorageFindings: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var mebibytes: Int64 {
-    get {_storage._mebibytes ?? 0}
-    set {_uniqueStorage()._mebibytes = newValue}
+    get {_mebibytes ?? 0}
+    set {_mebibytes = newValue}
   }
   /// Returns true if `mebibytes` has been explicitly set.
-  var hasMebibytes: Bool {_storage._mebibytes != nil}
+  var hasMebibytes: Bool {self._mebibytes != nil}
   /// Clears the value of `mebibytes`. Subsequent reads from it will return its default value.
-  mutating func clearMebibytes() {_uniqueStorage()._mebibytes = nil}
+  mutating func clearMebibytes() {self._mebibytes = nil}
 
-  var digest: Data {
-    get {_storage._digest}
-    set {_uniqueStorage()._digest = newValue}
-  }
+  var digest: Data = Data()
 
   var identity: WireUuid {
-    get {_storage._identity ?? WireUuid()}
-    set {_uniqueStorage()._identity = newValue}
+    get {_identity ?? WireUuid()}
+    set {_identity = newValue}
   }
   /// Returns true if `identity` has been explicitly set.
-  var hasIdentity: Bool {_storage._identity != nil}
+  var hasIdentity: Bool {self._identity != nil}
   /// Clears the value of `identity`. Subsequent reads from it will return its default value.
-  mutating func clearIdentity() {_uniqueStorage()._identity = nil}
+  mutating func clearIdentity() {self._identity = nil}
 
   var contents: WirePackageContents {
-    get {_storage._contents ?? WirePackageContents()}
-    set {_uniqueStorage()._contents = newValue}
+    get {_contents ?? WirePackageContents()}
+    set {_contents = newValue}
   }
   /// Returns true if `contents` has been explicitly set.
-  var hasContents: Bool {_storage._contents != nil}
+  var hasContents: Bool {self._contents != nil}
   /// Clears the value of `contents`. Subsequent reads from it will return its default value.
-  mutating func clearContents() {_uniqueStorage()._contents = nil}
+  mutating func clearContents() {self._contents = nil}
 
-  var isFileKept: Bool {
-    get {_storage._isFileKept}
-    set {_uniqueStorage()._isFileKept = newValue}
-  }
+  var isFileKept: Bool = false
 
   var backup: WireBackupFindings {
-    get {_storage._backup ?? WireBackupFindings()}
-    set {_uniqueStorage()._backup = newValue}
+    get {_backup ?? WireBackupFindings()}
+    set {_backup = newValue}
   }
   /// Returns true if `backup` has been explicitly set.
-  var hasBackup: Bool {_storage._backup != nil}
+  var hasBackup: Bool {self._backup != nil}
   /// Clears the value of `backup`. Subsequent reads from it will return its default value.
-  mutating func clearBackup() {_uniqueStorage()._backup = nil}
+  mutating func clearBackup() {self._backup = nil}
 
-  var isFrozen: Bool {
-    get {_storage._isFrozen}
-    set {_uniqueStorage()._isFrozen = newValue}
-  }
+  var isFrozen: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _mebibytes: Int64? = nil
+  fileprivate var _identity: WireUuid? = nil
+  fileprivate var _contents: WirePackageContents? = nil
+  fileprivate var _backup: WireBackupFindings? = nil
 }
 
-nonisolated struct WireStorageReported: Sendable {
+nonisolated struct WireStorageReported: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var task: UInt64 = 0
+  var task: UInt64 {
+    get {_storage._task}
+    set {_uniqueStorage()._task = newValue}
+  }
 
-  var server: UInt64 = 0
+  var server: UInt64 {
+    get {_storage._server}
+    set {_uniqueStorage()._server = newValue}
+  }
 
-  var session: UInt64 = 0
+  var session: UInt64 {
+    get {_storage._session}
+    set {_uniqueStorage()._session = newValue}
+  }
 
-  var attempt: Int64 = 0
+  var attempt: Int64 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
 
-  var result: WireStorageReported.OneOf_Result? = nil
+  var result: OneOf_Result? {
+    get {return _storage._result}
+    set {_uniqueStorage()._result = newValue}
+  }
 
   var done: WireStorageFindings {
     get {
-      if case .done(let v)? = result {return v}
+      if case .done(let v)? = _storage._result {return v}
       return WireStorageFindings()
     }
-    set {result = .done(newValue)}
+    set {_uniqueStorage()._result = .done(newValue)}
   }
 
   var failed: WireMessage {
     get {
-      if case .failed(let v)? = result {return v}
+      if case .failed(let v)? = _storage._result {return v}
       return WireMessage()
     }
-    set {result = .failed(newValue)}
+    set {_uniqueStorage()._result = .failed(newValue)}
   }
 
   var cancelled: Bool {
     get {
-      if case .cancelled(let v)? = result {return v}
+      if case .cancelled(let v)? = _storage._result {return v}
       return false
     }
-    set {result = .cancelled(newValue)}
+    set {_uniqueStorage()._result = .cancelled(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4657,6 +4772,8 @@ nonisolated struct WireStorageReported: Sendable {
   }
 
   init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireCommand: @unchecked Sendable {
@@ -18348,7 +18465,7 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireTemplateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TemplateRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}template\0\u{1}approve\0\u{1}delete\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}template\0\u{1}approve\0\u{1}delete\0\u{1}change\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18373,6 +18490,19 @@ nonisolated extension WireTemplateRequest: SwiftProtobuf.Message, SwiftProtobuf.
           self.request = .delete(v)
         }
       }()
+      case 4: try {
+        var v: WireTemplateChange?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .change(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .change(v)
+        }
+      }()
       default: break
       }
     }
@@ -18395,6 +18525,10 @@ nonisolated extension WireTemplateRequest: SwiftProtobuf.Message, SwiftProtobuf.
       guard case .delete(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
     }()
+    case .change?: try {
+      guard case .change(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -18408,9 +18542,93 @@ nonisolated extension WireTemplateRequest: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
+nonisolated extension WireTemplateChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TemplateChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}configuration\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _description_p: String = String()
+    var _configuration: WireChangeConfiguration? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _description_p = source._description_p
+      _configuration = source._configuration
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._configuration) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._description_p.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 2)
+      }
+      try { if let v = _storage._configuration {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireTemplateChange, rhs: WireTemplateChange) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._description_p != rhs_storage._description_p {return false}
+        if _storage._configuration != rhs_storage._configuration {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackageMember"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}format\0\u{1}offset\0\u{1}length\0\u{1}mebibytes\0\u{3}is_unrecognised\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}format\0\u{1}offset\0\u{1}length\0\u{1}mebibytes\0\u{3}is_unrecognised\0\u{3}is_packed\0\u{3}is_cd\0\u{1}firmware\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18424,6 +18642,9 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.length) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isUnrecognised) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isPacked) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isCd) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.firmware) }()
       default: break
       }
     }
@@ -18448,6 +18669,15 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.isUnrecognised != false {
       try visitor.visitSingularBoolField(value: self.isUnrecognised, fieldNumber: 6)
     }
+    if self.isPacked != false {
+      try visitor.visitSingularBoolField(value: self.isPacked, fieldNumber: 7)
+    }
+    if self.isCd != false {
+      try visitor.visitSingularBoolField(value: self.isCd, fieldNumber: 8)
+    }
+    if !self.firmware.isEmpty {
+      try visitor.visitSingularStringField(value: self.firmware, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -18458,6 +18688,83 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.length != rhs.length {return false}
     if lhs.mebibytes != rhs.mebibytes {return false}
     if lhs.isUnrecognised != rhs.isUnrecognised {return false}
+    if lhs.isPacked != rhs.isPacked {return false}
+    if lhs.isCd != rhs.isCd {return false}
+    if lhs.firmware != rhs.firmware {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePackagedInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PackagedInterface"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}address\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._address) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.network.isEmpty {
+      try visitor.visitSingularStringField(value: self.network, fieldNumber: 1)
+    }
+    try { if let v = self._address {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePackagedInterface, rhs: WirePackagedInterface) -> Bool {
+    if lhs.network != rhs.network {return false}
+    if lhs._address != rhs._address {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireImportOmission: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ImportOmission"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}subject\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireImportOmission, rhs: WireImportOmission) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.subject != rhs.subject {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18465,7 +18772,7 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackagedMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{1}size\0\u{1}summary\0\u{1}uuid\0\u{1}firmware\0\u{1}system\0\u{3}domain_type\0\u{1}networks\0\u{1}disks\0\u{1}drives\0\u{1}omissions\0\u{1}configuration\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18477,12 +18784,27 @@ nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.virtualCpus) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.interfaces) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.size) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.summary) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._uuid) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.firmware) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.system) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.domainType) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.disks) }()
+      case 13: try { try decoder.decodeRepeatedStringField(value: &self.drives) }()
+      case 14: try { try decoder.decodeRepeatedMessageField(value: &self.omissions) }()
+      case 15: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -18495,6 +18817,39 @@ nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf.
     if self.interfaces != 0 {
       try visitor.visitSingularInt64Field(value: self.interfaces, fieldNumber: 4)
     }
+    if !self.size.isEmpty {
+      try visitor.visitSingularStringField(value: self.size, fieldNumber: 5)
+    }
+    if !self.summary.isEmpty {
+      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 6)
+    }
+    try { if let v = self._uuid {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    if !self.firmware.isEmpty {
+      try visitor.visitSingularStringField(value: self.firmware, fieldNumber: 8)
+    }
+    if !self.system.isEmpty {
+      try visitor.visitSingularStringField(value: self.system, fieldNumber: 9)
+    }
+    if !self.domainType.isEmpty {
+      try visitor.visitSingularStringField(value: self.domainType, fieldNumber: 10)
+    }
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 11)
+    }
+    if !self.disks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.disks, fieldNumber: 12)
+    }
+    if !self.drives.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.drives, fieldNumber: 13)
+    }
+    if !self.omissions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.omissions, fieldNumber: 14)
+    }
+    if !self.configuration.isEmpty {
+      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -18503,6 +18858,17 @@ nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.mebibytes != rhs.mebibytes {return false}
     if lhs.virtualCpus != rhs.virtualCpus {return false}
     if lhs.interfaces != rhs.interfaces {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.summary != rhs.summary {return false}
+    if lhs._uuid != rhs._uuid {return false}
+    if lhs.firmware != rhs.firmware {return false}
+    if lhs.system != rhs.system {return false}
+    if lhs.domainType != rhs.domainType {return false}
+    if lhs.networks != rhs.networks {return false}
+    if lhs.disks != rhs.disks {return false}
+    if lhs.drives != rhs.drives {return false}
+    if lhs.omissions != rhs.omissions {return false}
+    if lhs.configuration != rhs.configuration {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18510,7 +18876,7 @@ nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WirePackageContents: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackageContents"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}machine\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}machines\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18519,7 +18885,47 @@ nonisolated extension WirePackageContents: SwiftProtobuf.Message, SwiftProtobuf.
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._machine) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.machines) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.members.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 1)
+    }
+    if !self.machines.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.machines, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePackageContents, rhs: WirePackageContents) -> Bool {
+    if lhs.members != rhs.members {return false}
+    if lhs.machines != rhs.machines {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StorageFindings"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0\u{3}is_file_kept\0\u{4}M\u{3}is_frozen\0\u{2}\u{a}backup\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self._mebibytes) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.digest) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._identity) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._contents) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isFileKept) }()
+      case 210: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
+      case 220: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
       default: break
       }
     }
@@ -18530,35 +18936,53 @@ nonisolated extension WirePackageContents: SwiftProtobuf.Message, SwiftProtobuf.
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.members.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 1)
+    try { if let v = self._mebibytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
+    } }()
+    if !self.digest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.digest, fieldNumber: 2)
     }
-    try { if let v = self._machine {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    try { if let v = self._identity {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._contents {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.isFileKept != false {
+      try visitor.visitSingularBoolField(value: self.isFileKept, fieldNumber: 5)
+    }
+    if self.isFrozen != false {
+      try visitor.visitSingularBoolField(value: self.isFrozen, fieldNumber: 210)
+    }
+    try { if let v = self._backup {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WirePackageContents, rhs: WirePackageContents) -> Bool {
-    if lhs.members != rhs.members {return false}
-    if lhs._machine != rhs._machine {return false}
+  static func ==(lhs: WireStorageFindings, rhs: WireStorageFindings) -> Bool {
+    if lhs._mebibytes != rhs._mebibytes {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs._identity != rhs._identity {return false}
+    if lhs._contents != rhs._contents {return false}
+    if lhs.isFileKept != rhs.isFileKept {return false}
+    if lhs._backup != rhs._backup {return false}
+    if lhs.isFrozen != rhs.isFrozen {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".StorageFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0\u{3}is_file_kept\0\u{4}M\u{3}is_frozen\0\u{2}\u{a}backup\0")
+nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StorageReported"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0")
 
   fileprivate class _StorageClass {
-    var _mebibytes: Int64? = nil
-    var _digest: Data = Data()
-    var _identity: WireUuid? = nil
-    var _contents: WirePackageContents? = nil
-    var _isFileKept: Bool = false
-    var _backup: WireBackupFindings? = nil
-    var _isFrozen: Bool = false
+    var _task: UInt64 = 0
+    var _server: UInt64 = 0
+    var _session: UInt64 = 0
+    var _attempt: Int64 = 0
+    var _result: WireStorageReported.OneOf_Result?
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -18569,13 +18993,11 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
     private init() {}
 
     init(copying source: _StorageClass) {
-      _mebibytes = source._mebibytes
-      _digest = source._digest
-      _identity = source._identity
-      _contents = source._contents
-      _isFileKept = source._isFileKept
-      _backup = source._backup
-      _isFrozen = source._isFrozen
+      _task = source._task
+      _server = source._server
+      _session = source._session
+      _attempt = source._attempt
+      _result = source._result
     }
   }
 
@@ -18594,13 +19016,44 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularInt64Field(value: &_storage._mebibytes) }()
-        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._digest) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._identity) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._contents) }()
-        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isFileKept) }()
-        case 210: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
-        case 220: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._server) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._session) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._attempt) }()
+        case 5: try {
+          var v: WireStorageFindings?
+          var hadOneofValue = false
+          if let current = _storage._result {
+            hadOneofValue = true
+            if case .done(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._result = .done(v)
+          }
+        }()
+        case 6: try {
+          var v: WireMessage?
+          var hadOneofValue = false
+          if let current = _storage._result {
+            hadOneofValue = true
+            if case .failed(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._result = .failed(v)
+          }
+        }()
+        case 7: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._result != nil {try decoder.handleConflictingOneOf()}
+            _storage._result = .cancelled(v)
+          }
+        }()
         default: break
         }
       }
@@ -18613,146 +19066,51 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._mebibytes {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._digest.isEmpty {
-        try visitor.visitSingularBytesField(value: _storage._digest, fieldNumber: 2)
+      if _storage._task != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 1)
       }
-      try { if let v = _storage._identity {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._contents {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if _storage._isFileKept != false {
-        try visitor.visitSingularBoolField(value: _storage._isFileKept, fieldNumber: 5)
+      if _storage._server != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._server, fieldNumber: 2)
       }
-      if _storage._isFrozen != false {
-        try visitor.visitSingularBoolField(value: _storage._isFrozen, fieldNumber: 210)
+      if _storage._session != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._session, fieldNumber: 3)
       }
-      try { if let v = _storage._backup {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
-      } }()
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: WireStorageFindings, rhs: WireStorageFindings) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._mebibytes != rhs_storage._mebibytes {return false}
-        if _storage._digest != rhs_storage._digest {return false}
-        if _storage._identity != rhs_storage._identity {return false}
-        if _storage._contents != rhs_storage._contents {return false}
-        if _storage._isFileKept != rhs_storage._isFileKept {return false}
-        if _storage._backup != rhs_storage._backup {return false}
-        if _storage._isFrozen != rhs_storage._isFrozen {return false}
-        return true
+      if _storage._attempt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._attempt, fieldNumber: 4)
       }
-      if !storagesAreEqual {return false}
-    }
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".StorageReported"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.attempt) }()
-      case 5: try {
-        var v: WireStorageFindings?
-        var hadOneofValue = false
-        if let current = self.result {
-          hadOneofValue = true
-          if case .done(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.result = .done(v)
-        }
+      switch _storage._result {
+      case .done?: try {
+        guard case .done(let v)? = _storage._result else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
       }()
-      case 6: try {
-        var v: WireMessage?
-        var hadOneofValue = false
-        if let current = self.result {
-          hadOneofValue = true
-          if case .failed(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.result = .failed(v)
-        }
+      case .failed?: try {
+        guard case .failed(let v)? = _storage._result else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
       }()
-      case 7: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.result != nil {try decoder.handleConflictingOneOf()}
-          self.result = .cancelled(v)
-        }
+      case .cancelled?: try {
+        guard case .cancelled(let v)? = _storage._result else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
       }()
-      default: break
+      case nil: break
       }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.task != 0 {
-      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
-    }
-    if self.server != 0 {
-      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 2)
-    }
-    if self.session != 0 {
-      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 3)
-    }
-    if self.attempt != 0 {
-      try visitor.visitSingularInt64Field(value: self.attempt, fieldNumber: 4)
-    }
-    switch self.result {
-    case .done?: try {
-      guard case .done(let v)? = self.result else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .failed?: try {
-      guard case .failed(let v)? = self.result else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .cancelled?: try {
-      guard case .cancelled(let v)? = self.result else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
-    }()
-    case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireStorageReported, rhs: WireStorageReported) -> Bool {
-    if lhs.task != rhs.task {return false}
-    if lhs.server != rhs.server {return false}
-    if lhs.session != rhs.session {return false}
-    if lhs.attempt != rhs.attempt {return false}
-    if lhs.result != rhs.result {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._task != rhs_storage._task {return false}
+        if _storage._server != rhs_storage._server {return false}
+        if _storage._session != rhs_storage._session {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._result != rhs_storage._result {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

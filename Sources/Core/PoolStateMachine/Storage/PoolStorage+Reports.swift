@@ -194,8 +194,10 @@ extension StorageFindings {
         guard sizes.allSatisfy({ $0.count <= PoolLimits.volumeMebibytes }) else {
             return .imageTooLarge(limit: PoolLimits.volumeMebibytes / 1_048_576)
         }
-        let names = members.map(\.name) + [contents?.machine?.name ?? ""]
-        guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
+        let machines = contents?.machines ?? []
+        guard members.allSatisfy({ $0.name.utf8.count <= PoolLimits.factBytes }), machines.count <= PackagedMachine.mostSizes,
+            machines.allSatisfy(\.isWithinLimits)
+        else {
             return .packageNameTooLong(limit: PoolLimits.factBytes)
         }
         guard members.count <= PoolLimits.packageMembers else {

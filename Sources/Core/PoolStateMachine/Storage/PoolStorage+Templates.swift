@@ -1,5 +1,14 @@
 import PoolModel
 
+enum TemplateCommands {
+    static func carryOut(
+        _ request: TemplateRequest, on template: TemplateReference, _ state: inout PoolState
+    ) throws(Refused) -> CommandResult {
+        if case .change(let change) = request { try VolumePlanner(state).approve(change, of: template) }
+        return try state.storage.carryOut(request, on: template, state.surroundings, &state.context)
+    }
+}
+
 extension PoolStorage {
     /// The template that a request names. Nil if it does not exist.
     func template(_ reference: TemplateReference) -> Template? {
@@ -14,17 +23,18 @@ extension PoolStorage {
         _ context: inout ApplyContext
     ) -> CommandResult {
         // The volumes have been checked one by one. Only together are they approved.
-        let isApproved = plan.allSatisfy(\.volume.isApproved)
+        let isApproved = plan.allSatisfy { $0.volume.isApproved || $0.volume.kind == .iso }
         let steps = create(
             plan.map { planned in
                 var volume = planned.volume
-                volume.isApproved = isApproved
+                if volume.kind != .iso { volume.isApproved = isApproved }
                 return PlannedVolume(volume: volume, origin: planned.origin)
             }, &context)
         let template = Template(
             id: TemplateID(context.index.number), name: definition.name, description: definition.description,
-            configuration: definition.configuration, requirements: definition.requirements, volumes: plan.map(\.volume.id),
-            owner: owners.owner, group: owners.group, isApproved: isApproved)
+            configuration: definition.configuration, requirements: definition.requirements,
+            volumes: plan.filter { $0.volume.kind == .templateDisk }.map(\.volume.id), owner: owners.owner, group: owners.group,
+            isApproved: isApproved)
         store(template, at: context.index)
         context.note(.template, template.name.text, .templateCreated, .templateWasCreated(template: template.name), owners)
         return beginJob(.createTemplate, about: .template(template.id), named: template.name.text, owners, steps, pool, &context)
@@ -52,6 +62,14 @@ extension PoolStorage {
                 ? .templateApproved(template: name)
                 : .templateApprovalWithdrawn(template: name)
             context.note(.template, template.name.text, .templateChanged, news, template.owners)
+            return .none
+        case .change(let change):
+            var changed = template
+            (changed.name, changed.description) = (change.name, change.description)
+            (changed.configuration, changed.requirements) = (change.configuration.configuration, change.configuration.requirements)
+            guard changed != template else { return .none }
+            store(changed, at: context.index)
+            context.note(.template, changed.name.text, .templateChanged, .templateWasChanged(template: changed.name), template.owners)
             return .none
         case .delete:
             for disk in disks { try requireIdle(disk) }

@@ -126,14 +126,16 @@ extension VolumePlanner {
         from reference: VolumeReference, _ name: String, _ definition: VolumeDefinition
     ) throws(Refused) -> PlannedContent {
         let package = try original(reference)
-        try require(definition.kind, among: [.disk, .templateDisk], of: definition.name, "import")
         let members = package.contents?.members ?? []
         guard let member = members.first(where: { $0.name == name }) else {
             let names = members.prefix(8).map(\.name)
             throw Refused(.invalidValue, .packageLacksImage(kind: package.kind, volume: package.name, images: names))
         }
+        try require(definition.kind, among: member.isCD ? [.iso] : [.disk, .templateDisk], of: definition.name, "import")
         try state.storage.check(member.size, of: definition.name)
-        let data = Mebibytes(min(member.size.count, Int(clamping: max(0, member.length) >> 20) + 1))
+        // The unpacked bytes may be zeros.
+        let stored = member.isPacked ? package.size.count : Int(clamping: max(0, member.length) >> 20) + 1
+        let data = Mebibytes(min(member.size.count, stored))
         return PlannedContent(origin: .imported(from: .numbered(package.id), member: name), size: member.size, space: data)
     }
 

@@ -53,26 +53,42 @@ struct VolumePlanner {
         guard state.templates.count < PoolLimits.templates else {
             throw Refused(.tooManyTemplates, .templateLimitReached(limit: PoolLimits.templates))
         }
-        guard definition.configuration.utf8.count <= PoolLimits.configurationBytes,
-            definition.description.utf8.count <= PoolLimits.descriptionBytes
-        else {
-            throw Refused(
-                .invalidValue,
-                definition.configuration.utf8.count > PoolLimits.configurationBytes
-                    ? .configurationTooLong(limit: PoolLimits.configurationBytes)
-                    : .descriptionTooLong(limit: PoolLimits.descriptionBytes))
-        }
-        guard !definition.volumes.isEmpty, definition.volumes.allSatisfy({ $0.kind == .templateDisk }) else {
-            throw Refused(
-                .invalidValue,
-                definition.volumes.isEmpty
-                    ? .templateNeedsDisk
-                    : .templateNeedsTemplateDisks)
+        try Self.check(configuration: definition.configuration, description: definition.description)
+        // The ISO files of a package are made with its template, and then belong to the pool like any other.
+        let disks = definition.volumes.filter { !$0.isImportedCD }
+        guard !disks.isEmpty, disks.allSatisfy({ $0.kind == .templateDisk }) else {
+            throw Refused(.invalidValue, disks.isEmpty ? .templateNeedsDisk : .templateNeedsTemplateDisks)
         }
         try MachineReview.check(definition.requirements)
         try HostAccessReview(state).requireAccess(to: definition.hostSettings, [])
         let owners = ObjectOwners(owner: state.context.account, group: try state.accountTable.group(of: definition.group, for: principal))
         return (try plan(definition.volumes, owners), owners)
+    }
+
+    /// Checks the change of a template. The caller may see it.
+    func approve(_ change: TemplateChange, of reference: TemplateReference) throws(Refused) {
+        guard let template = state.storage.template(reference) else { throw Refused.notFound(reference) }
+        let wanted = change.configuration
+        guard wanted.basis == template.changedAt.number, wanted.requirements.disks == template.requirements.disks else {
+            throw Refused(.changedMeanwhile, .templateChangedMeanwhile(template: template.name))
+        }
+        // All accounts trust an approved template.
+        guard !template.isApproved || state.role(of: principal) ?? .user >= .manager else {
+            throw Refused.notAllowed(principal, without: .manager)
+        }
+        if change.name != template.name { try requireFree(change.name) }
+        try Self.check(configuration: wanted.configuration, description: change.description)
+        try MachineReview.check(wanted.requirements)
+        try HostAccessReview(state).requireAccess(to: wanted.hostSettings, [])
+    }
+
+    private static func check(configuration: String, description: String) throws(Refused) {
+        guard configuration.utf8.count <= PoolLimits.configurationBytes else {
+            throw Refused(.invalidValue, .configurationTooLong(limit: PoolLimits.configurationBytes))
+        }
+        guard description.utf8.count <= PoolLimits.descriptionBytes else {
+            throw Refused(.invalidValue, .descriptionTooLong(limit: PoolLimits.descriptionBytes))
+        }
     }
 
     private func requireFree(_ name: TemplateName) throws(Refused) {

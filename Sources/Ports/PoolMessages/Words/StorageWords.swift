@@ -204,6 +204,7 @@ enum StorageWords {
         accounts with the role `manager` can use it.
         """,
         .templateApproved: "Template \"{template}\" is now approved, so every account may use it.",
+        .templateChangedMeanwhile: "Somebody else has changed template \"{template}\" meanwhile. => Repeat your change.",
         .templateDiskAlone:
             "A template's disk cannot be created alone. => Create the whole template[: `ovm template create`].{@template-create}",
         .templateExists: """
@@ -213,6 +214,7 @@ enum StorageWords {
         .templateLimitReached: "The pool has reached its limit of {limit} templates. => Delete some first.",
         .templateNeedsDisk: "A template needs at least one disk. => Choose a machine that has a disk.",
         .templateNeedsTemplateDisks: "A template can contain only template disks. => Set the `kind` of each volume to `template-disk`.",
+        .templateWasChanged: "Template \"{template}\" was changed.",
         .templateWasCreated: "Template \"{template}\" was created.",
         .templateWasDeleted: "Template \"{template}\" was deleted. The deletion of its disks continues in the background.",
         .thinPoolNameInvalid:

@@ -69,9 +69,9 @@ extension PackageContentsDocument {
                 member.unrecognised = $0.isUnrecognised ? true : nil
                 return member
             },
-            machine: contents.machine.map {
+            machine: contents.machines.first.map {
                 PackagedMachineDocument(
-                    name: $0.name, memoryMiB: $0.memory.count, virtualCPUs: $0.virtualCPUs, interfaces: $0.interfaces)
+                    name: $0.name, memoryMiB: $0.memory.count, virtualCPUs: $0.virtualCPUs, interfaces: $0.interfaces.count)
             })
     }
 }

@@ -73,7 +73,7 @@ struct TemplateHandlers: Handlers {
             let (type, isRaw) = (try Self.domainType(wanted.domainType), try VolumeReading.isRaw(wanted.format))
             return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
                 let package = try state.volume(atPath: package, noun: "uploaded file")
-                let settings = DomainSettings.packaged(package.contents?.machine, named: name.text, type, bridge: state.commonBridge)
+                let settings = DomainSettings.packaged(package.contents?.machines.first, named: name.text, type, bridge: state.commonBridge)
                 var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
                 try draft.importDisks(of: package, isRaw: isRaw)
                 return draft
@@ -112,7 +112,7 @@ extension DomainSettings {
     fileprivate static func packaged(
         _ machine: PackagedMachine?, named name: String, _ type: VMConfigFile.DomainType, bridge: String?
     ) -> DomainSettings {
-        let interfaces = max(0, min(machine?.interfaces ?? 1, APILimits.draftInterfaces))
+        let interfaces = max(0, min(machine?.interfaces.count ?? 1, APILimits.draftInterfaces))
         var settings = DomainSettings.hardware(named: name, bridge: bridge, interfaces: interfaces)
         settings.memoryMebibytes = max(1, min(machine?.memory.count ?? 1_024, PoolLimits.memoryMebibytes))
         settings.maximumMemoryMebibytes = settings.memoryMebibytes

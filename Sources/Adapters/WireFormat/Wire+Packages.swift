@@ -1,0 +1,85 @@
+import PoolModel
+import SwiftProtobuf
+
+// The content of uploaded packages.
+
+extension WirePackageContents {
+    init(_ contents: PackageContents) {
+        self.init()
+        members = contents.members.map { member in
+            .with {
+                ($0.name, $0.format, $0.offset, $0.length) = (member.name, member.format.rawValue, member.offset, member.length)
+                ($0.isUnrecognised, $0.isPacked, $0.isCd) = (member.isUnrecognised, member.isPacked, member.isCD)
+                ($0.mebibytes, $0.firmware) = (Int64(member.size.count), member.firmware?.rawValue ?? "")
+            }
+        }
+        machines = contents.machines.map { WirePackagedMachine($0) }
+    }
+
+    func model() throws(WireError) -> PackageContents {
+        let found = try members.converted { (wire) throws(WireError) in
+            guard let format = PackageMember.Format(rawValue: wire.format) else { throw .unknown("package.format") }
+            var member = PackageMember(
+                name: wire.name, format: format, offset: wire.offset, length: wire.length,
+                size: try WireField.size(wire.mebibytes, "package.mebibytes"))
+            (member.isUnrecognised, member.isPacked, member.isCD) = (wire.isUnrecognised, wire.isPacked, wire.isCd)
+            member.firmware = try word(wire.firmware, "package.firmware")
+            return member
+        }
+        return PackageContents(members: found, machines: try machines.converted { (wire) throws(WireError) in try wire.model() })
+    }
+}
+
+extension WirePackagedMachine {
+    fileprivate init(_ machine: PackagedMachine) {
+        self.init()
+        (name, size, summary, configuration) = (machine.name, machine.size, machine.summary, machine.configuration)
+        (mebibytes, virtualCpus) = (Int64(machine.memory.count), Int64(machine.virtualCPUs))
+        (disks, drives) = (machine.disks, machine.drives)
+        if let known = machine.uuid { uuid = WireUuid(known) }
+        firmware = machine.firmware?.rawValue ?? ""
+        system = machine.system?.rawValue ?? ""
+        domainType = machine.domainType?.rawValue ?? ""
+        omissions = machine.omissions.map { omission in .with { ($0.kind, $0.subject) = (omission.kind.rawValue, omission.subject) } }
+        guard machine.interfaces.contains(where: { $0 != PackagedMachine.Interface(network: "") }) else {
+            interfaces = Int64(machine.interfaces.count)
+            return
+        }
+        networks = machine.interfaces.map { interface in
+            .with {
+                $0.network = interface.network
+                if let address = interface.address { $0.address = address }
+            }
+        }
+    }
+
+    fileprivate func model() throws(WireError) -> PackagedMachine {
+        var machine = PackagedMachine(
+            name: name, memory: try WireField.size(mebibytes, "packaged_machine.mebibytes"),
+            virtualCPUs: try WireField.amount(virtualCpus, "packaged_machine.virtual_cpus"))
+        (machine.size, machine.summary, machine.configuration) = (size, summary, configuration)
+        (machine.disks, machine.drives) = (disks, drives)
+        machine.uuid = hasUuid ? uuid.model : nil
+        machine.firmware = try word(firmware, "packaged_machine.firmware")
+        machine.system = try word(system, "packaged_machine.system")
+        machine.domainType = try word(domainType, "packaged_machine.domain_type")
+        guard (0...Int64(PackagedMachine.mostElements)).contains(interfaces), networks.allSatisfy({ $0.address >> 48 == 0 }) else {
+            throw .outOfRange("packaged_machine.interfaces")
+        }
+        machine.interfaces =
+            Array(repeating: PackagedMachine.Interface(network: ""), count: Int(interfaces))
+            + networks.map { PackagedMachine.Interface(network: $0.network, address: $0.hasAddress ? $0.address : nil) }
+        machine.omissions = try omissions.converted { (wire) throws(WireError) in
+            guard let kind = ImportOmission.Kind(rawValue: wire.kind) else { throw .unknown("packaged_machine.omissions") }
+            return ImportOmission(kind, wire.subject)
+        }
+        return machine
+    }
+}
+
+/// Reads a word of an enumeration. An empty text stands for nil.
+private func word<Word: RawRepresentable<String>>(_ text: String, _ field: String) throws(WireError) -> Word? {
+    guard !text.isEmpty else { return nil }
+    guard let word = Word(rawValue: text) else { throw .unknown(field) }
+    return word
+}
