@@ -64,8 +64,8 @@ package enum DemoStop {
     /// Waits until the processes have ended.
     static func wait(for processes: [(ChildProcess, String)], seconds: Int) async {
         let deadline = ContinuousClock.now + .seconds(seconds)
-        for (process, directory) in processes {
-            while process.isRunning(with: directory), ContinuousClock.now < deadline {
+        for (process, _) in processes {
+            while !process.hasEnded, ContinuousClock.now < deadline {
                 process.reap()
                 await pause()
             }
