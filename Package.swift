@@ -150,7 +150,7 @@ let adapters: [Target] = [
         mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "CLinuxFiles", "SystemBasics"]),
     module(
         "DiskImages", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
+        mayImport: ["AgentPorts", "PoolModel", "VMConfigFile", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
     module(
         "XenAdapter", layer: "Adapters",
         mayImport: [

@@ -28,7 +28,7 @@ ramdisk() {
 }
 
 container() {
-  debian --variant=apt --include=systemd-sysv,dbus,procps,iproute2,qemu-utils,bubblewrap,xorriso,restic,openssh-client,curl,libsqlite3-0 \
+  debian --variant=apt --include=systemd-sysv,dbus,procps,iproute2,qemu-utils,bubblewrap,zstd,xorriso,restic,openssh-client,curl,libsqlite3-0 \
     --include=exim4-daemon-light
   mv "$root" "$image.new"
 }

@@ -39,7 +39,8 @@ final class PretendedImages: ImageWork {
     }
 
     func convert(
-        _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64, progress: @escaping @Sendable (Int) -> Void
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, bytesPerSecond: Int64,
+        progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await converting(draft)
     }

@@ -1,8 +1,8 @@
 package import AgentPorts
-import FoundationEssentials
+import Glibc
 package import PoolModel
 
-/// Reads and converts disk images that came from outside, and makes ISO files for the first boot.
+/// Reads and converts disk images that came from outside.
 ///
 /// Foreign files are hostile: a header can name any file of the server. Three walls stand against that. Our own code reads the header and
 /// refuses images that need other files. QEMU is told the format and never looks for another file. And QEMU runs in a `Sandbox`.
@@ -13,17 +13,26 @@ package struct DiskImageTool: Sendable {
 
     package init(limits: ImageLimits = ImageLimits()) { self.limits = limits }
 
-    /// Looks at an uploaded file. Refuses everything that could reach other files of the server. The files of an OVA package are compared
+    /// Looks at an uploaded file. Refuses everything that could reach other files of the server. The files of a package are compared
     /// with its checksums, so this takes as long as reading the whole package.
     ///
     /// - Parameter name: the name of the file for people. A single disk image gets it, too.
     package func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents {
         try await threads.run { (stop) throws(VolumeError) in
             let file = ForeignBytes(try OpenImage(path, name: name), name: name)
-            let contents = try PackageReader.contents(of: file) { stop.isOff }
+            let contents = try PackageReader(of: file, limits) { stop.isOff }.contents()
             try stop.check()
             var members: [PackageMember] = []
-            for member in contents.members { members.append(try look(at: member, of: path, in: file, stop)) }
+            for member in contents.members {
+                // A packed image is checked when it is unpacked.
+                guard let image = member.bytes, !image.isPacked, !member.record.isCD else {
+                    members.append(member.record)
+                    continue
+                }
+                var found = try look(at: member.record, image, in: path, stop)
+                if found.format != .raw { found.firmware = try firmware(of: found, in: path, stop) }
+                members.append(found)
+            }
             return PackageContents(members: members, machines: contents.machines)
         }
     }
@@ -39,27 +48,57 @@ package struct DiskImageTool: Sendable {
     ///
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros. After a failure, the file is gone.
+    ///   - scratch: the same for an unpacked copy of the image, if `member.needsScratch`. The file is gone afterwards.
     ///   - bytesPerSecond: the limit for writes to the draft. No disk reaches the default.
     ///   - progress: called at most once a second, with the finished part from 0 to 1,000.
     package func convert(
-        _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64 = 1 << 40,
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String? = nil, bytesPerSecond: Int64 = 1 << 40,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await threads.run { (stop) throws(VolumeError) in
             let source = try OpenImage(path, name: member.name)
-            let image = try ForeignBytes(source, name: member.name).part(at: member.offset, length: member.length, name: member.name)
-            // An empty disk of a package has no content.
-            let isEmpty = member.length == 0
-            // The file must still be the one that was inspected.
-            if !isEmpty, try ImageHeader(of: image).format != member.format {
-                throw image.refusal("was changed on the server after its upload", "Upload the file again.")
-            }
-            let target = try DraftFile(draft, bytes: Int64(member.size.count) << 20)
-            if !isEmpty, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
+            let file = ForeignBytes(source, name: member.name)
+            let image =
+                try member.isPacked
+                ? PackageReader(of: file, limits) { stop.isOff }.bytes(of: member)
+                : file.part(at: member.offset, length: member.length, name: member.name)
+            // The file must still be the one that was inspected. Any bytes are raw data.
+            if member.format != .raw, try ImageHeader(of: image).format != member.format { throw image.wasChanged }
+            let target = try DraftFile(draft, bytes: member.isCD ? member.length : Int64(member.size.count) << 20)
+            if member.needsScratch {
+                guard let scratch else { preconditionFailure("a packed image needs a place for its copy") }
+                let copy = try DraftFile(scratch, bytes: (member.length + 511) / 512 * 512)
+                defer { withExtendedLifetime(copy) {} }
+                try unpack(image, to: copy, bytesPerSecond, stop) { progress($0 / 2) }
+                let unpacked = try ForeignBytes(try OpenImage(scratch, name: member.name), name: member.name)
+                    .part(at: 0, length: member.length, name: member.name)
+                let found = try look(at: member, unpacked, in: scratch, stop)
+                guard found.size <= member.size else { throw image.isIncomplete }
+                try ImageConversion(found, of: scratch, to: target, bytesPerSecond: bytesPerSecond, limits) { progress(500 + $0 / 2) }
+                    .run(in: sandbox, stop)
+            } else if member.isPacked || member.isCD {
+                try unpack(image, to: target, bytesPerSecond, stop, progress)
+            } else if member.length > 0, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
                 try ImageConversion(member, of: path, to: target, bytesPerSecond: bytesPerSecond, limits, report: progress)
                     .run(in: sandbox, stop)
             }
             target.keep()
+        }
+    }
+
+    private func unpack(
+        _ image: ForeignBytes, to draft: DraftFile, _ bytesPerSecond: Int64, _ stop: StopSign, _ progress: (Int) -> Void
+    ) throws(VolumeError) {
+        let start = ContinuousClock.now
+        var reported = start
+        try draft.fill(from: image) { (offset, written) throws(VolumeError) in
+            repeat {
+                try stop.check()
+            } while start + .seconds(Double(written) / Double(bytesPerSecond)) > .now + .milliseconds(10) && poll(nil, 0, 10) <= 0
+            guard ContinuousClock.now > reported + .seconds(1) else { return }
+            reported = .now
+            draft.beginWriting()
+            progress(Int(Double(offset) / Double(image.length) * 1_000))
         }
     }
 
@@ -93,17 +132,12 @@ package struct DiskImageTool: Sendable {
         of member: PackageMember, in source: OpenImage, at path: String, with draft: DraftFile, _ stop: StopSign
     ) throws(VolumeError) -> Bool {
         guard ImageMap.formats.contains(member.format), draft.mayShareBlocks(of: source) else { return false }
-        let end = ContinuousClock.now + limits.inspection
-        let output: [UInt8]
-        do throws(VolumeError) {
-            output = try sandbox.output(of: .map(member, of: path)) { () throws(VolumeError) in
-                try Self.check(stop, until: end, "read \(PlainText.shown(member.name))")
-            }
-        } catch {
+        let lines: [UInt8]
+        do throws(VolumeError) { lines = try output(of: .map(member, of: path), member, stop) } catch {
             // An image in very many fragments has too long a map. If the image is damaged, the conversion reports that.
             return false
         }
-        guard let map = ImageMap(output, of: member) else { return false }
+        guard let map = ImageMap(lines, of: member) else { return false }
         for extent in map.extents {
             try stop.check()
             guard draft.share(extent, of: source) else {
@@ -115,34 +149,42 @@ package struct DiskImageTool: Sendable {
     }
 
     /// Compares our own reading of an image with that of QEMU.
-    private func look(
-        at member: PackageMember, of path: String, in file: ForeignBytes, _ stop: StopSign
-    ) throws(VolumeError) -> PackageMember {
-        // An empty disk of a package has no content.
-        guard member.length > 0 else { return member }
-        let end = ContinuousClock.now + limits.inspection
-        let output = try sandbox.output(of: .describe(member, of: path)) { () throws(VolumeError) in
-            try Self.check(stop, until: end, "read \(PlainText.shown(member.name))")
-        }
-        let image = try file.part(at: member.offset, length: member.length, name: member.name)
-        let bytes = try ImageDescription.size(in: output, of: image, member.format)
+    private func look(at member: PackageMember, _ image: ForeignBytes, in path: String, _ stop: StopSign) throws(VolumeError) -> PackageMember {
+        let bytes = try ImageDescription.size(in: try output(of: .describe(member, of: path), member, stop), of: image, member.format)
         var tables = ImageTables(of: image) { stop.isOff }
         try tables.requireComplete(member.format)
         var found = PackageMember(
             name: member.name, format: member.format, offset: member.offset, length: member.length, size: Mebibytes(roundingUp: bytes))
-        if member.format == .raw { found.isUnrecognised = try !RawContent.isKnownDisk(image) }
+        (found.isUnrecognised, found.isPacked, found.firmware) = (member.isUnrecognised, member.isPacked, member.firmware)
         return found
     }
 
-    private static func check(_ stop: StopSign, until end: ContinuousClock.Instant, _ deed: String) throws(VolumeError) {
-        try stop.check()
-        guard ContinuousClock.now < end else {
-            throw VolumeError(.other, "The server took too long to \(deed). Try again when the server is less busy.")
+    /// Lets QEMU read the partition table of an image.
+    private func firmware(of member: PackageMember, in path: String, _ stop: StopSign) throws(VolumeError) -> Firmware? {
+        guard member.size.count > 1 else { return nil }
+        let folder = try TemporaryFolder()
+        let start = try DraftFile("\(folder.path)/start", bytes: Int64(PartitionTable.bytes))
+        defer { withExtendedLifetime((start, folder)) { _ = unlink(start.path) } }
+        let slice = ImageConversion.Slice(length: Int64(PartitionTable.bytes))
+        var job = Sandbox.Job.convert(slice, of: member, in: path, to: start.path, bytesPerSecond: 1 << 30)
+        job.draftBytes = PartitionTable.bytes
+        _ = try output(of: job, member, stop)
+        return try PartitionTable.firmware(of: ForeignBytes(try OpenImage(start.path, name: member.name), name: member.name))
+    }
+
+    private func output(of job: Sandbox.Job, _ member: PackageMember, _ stop: StopSign) throws(VolumeError) -> [UInt8] {
+        let end = ContinuousClock.now + limits.inspection
+        return try sandbox.output(of: job) { () throws(VolumeError) in
+            try stop.check()
+            guard ContinuousClock.now < end else {
+                throw VolumeError(
+                    .other, "The server took too long to read \(PlainText.shown(member.name)). Try again when the server is less busy.")
+            }
         }
     }
 }
 
-extension Mebibytes {
-    /// The smallest amount that has room for `bytes`.
-    init(roundingUp bytes: Int64) { self.init(Int(bytes >> 20) + (bytes & 0xF_FFFF > 0 ? 1 : 0)) }
+extension PackageMember {
+    /// Whether QEMU needs an unpacked copy of the image.
+    package var needsScratch: Bool { isPacked && format != .raw }
 }

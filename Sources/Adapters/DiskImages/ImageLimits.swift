@@ -8,6 +8,9 @@ package struct ImageLimits: Hashable, Sendable {
     /// The smallest slice of a disk that one program converts. The start of a program must not matter beside the time for its slice.
     package var sliceMebibytes = 128
 
+    /// The bytes that decompressors may produce for a package, besides 4,096 for each byte of it.
+    package var decompressedBytes: Int64 = 16 << 30
+
     package init() {}
 
     /// The longest time without progress.

@@ -14,9 +14,11 @@ package protocol ImageWork: Sendable {
     ///
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros.
+    ///   - scratch: the same for an unpacked copy of the image, if it needs one.
     ///   - bytesPerSecond: the limit for writes to the draft.
     func convert(
-        _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64, progress: @escaping @Sendable (Int) -> Void
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, bytesPerSecond: Int64,
+        progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError)
 
     /// Converts a raw disk to qcow2 or VMDK, in a file that does not exist yet.

@@ -1,20 +1,31 @@
 import AgentPorts
+import DiskImages
 import PoolModel
 
 // Other programs make these volumes, under the eyes of `ImageWork`.
 extension VolumeStorage {
     func importDisk(_ work: Work, _ package: VolumePlace, _ member: PackageMember) async throws(StorageStop) -> StorageFindings {
         let source = engine(for: package.repository)
-        return try await make(work, size: member.size) { () throws(StorageStop) in
-            let (path, draft) = try await threads.run { (_) throws(StorageStop) in
-                try work.engine.requireSpace(for: min(member.length, member.size.bytes))
-                let path = try source.open(package.file).path
-                return (path, try work.engine.draftPath(work.file, as: work.attempt, bytes: member.size.bytes))
+        // The copy is the draft of a name that no volume can have. So the engine deletes it after a crash, too.
+        let copy = "\(work.file)+"
+        return try await make(work, size: member.isCD ? .zero : member.size) { () throws(StorageStop) in
+            let (path, draft, scratch) = try await threads.run { (_) throws(StorageStop) in
+                let package = try source.open(package.file)
+                try work.engine.requireSpace(for: min(member.length, member.size.bytes, try package.length()))
+                if member.needsScratch { try work.engine.discard(copy, as: work.attempt) }
+                let scratch = member.needsScratch ? try work.engine.draftPath(copy, as: work.attempt, bytes: member.length) : nil
+                return (package.path, try work.engine.draftPath(work.file, as: work.attempt, bytes: member.size.bytes), scratch)
             }
-            try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
-                try await self.images.convert(
-                    member, of: path, to: draft, bytesPerSecond: self.settings.copyBytesPerSecond, progress: work.progress)
-            }
+            var failure: StorageStop?
+            do throws(StorageStop) {
+                try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
+                    try await self.images.convert(
+                        member, of: path, to: draft, through: scratch, bytesPerSecond: self.settings.copyBytesPerSecond,
+                        progress: work.progress)
+                }
+            } catch { failure = error }
+            if scratch != nil { await discard(work, draftOf: copy) }
+            if let failure { throw failure }
             return nil
         }
     }

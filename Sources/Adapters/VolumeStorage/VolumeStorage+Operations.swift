@@ -132,9 +132,9 @@ extension VolumeStorage {
     }
 
     /// Deletes the drafts after a failure. If that fails too, the engine deletes them some days later.
-    func discard(_ work: Work) async {
+    func discard(_ work: Work, draftOf other: String? = nil) async {
         do throws(StorageStop) {
-            try await threads.run { (_) throws(StorageStop) in try work.engine.discard(work.file, as: work.attempt) }
+            try await threads.run { (_) throws(StorageStop) in try work.engine.discard(other ?? work.file, as: work.attempt) }
         } catch { return }
     }
 

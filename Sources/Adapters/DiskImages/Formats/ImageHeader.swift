@@ -76,11 +76,11 @@ private struct ForeignFormat {
         "Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer that has all files of the disk, then upload new.qcow2."
 
     private static let all = [
-        ForeignFormat([0x1F, 0x8B], "is compressed with gzip", "Decompress it with `gunzip FILE`, then upload the result."),
+        ForeignFormat([0x1F, 0x8B], "is compressed several times", "Decompress it with `gunzip FILE`, then upload the result."),
         ForeignFormat([0xFD] + "7zXZ".utf8, "is compressed with xz", "Decompress it with `unxz FILE`, then upload the result."),
         ForeignFormat("BZh".utf8, "is compressed with bzip2", "Decompress it with `bunzip2 FILE`, then upload the result."),
         ForeignFormat(
-            [0x28, 0xB5, 0x2F, 0xFD], "is compressed with Zstandard", "Decompress it with `unzstd FILE`, then upload the result."),
+            [0x28, 0xB5, 0x2F, 0xFD], "is compressed several times", "Decompress it with `unzstd FILE`, then upload the result."),
         ForeignFormat("PK".utf8 + [3, 4], "is a ZIP file", "Unpack it with `unzip FILE`, then upload the disk image."),
         ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it with `ovm iso upload`."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
@@ -91,6 +91,6 @@ private struct ForeignFormat {
         ForeignFormat("QED".utf8 + [0], "has the unsupported format QED", convert),
         ForeignFormat("WithoutFreeSpace".utf8, "is a Parallels disk image, which ovm cannot read", convert),
         ForeignFormat("WithouFreSpacExt".utf8, "is a Parallels disk image, which ovm cannot read", convert),
-        ForeignFormat("<?xml".utf8, "is an XML file, not a disk image", "Upload the disk image, or the whole machine as one OVA file."),
+        ForeignFormat("<?xml".utf8, "is an XML file, not a disk image", "Upload it together with its disks, or as one OVA file."),
     ]
 }

@@ -1,26 +1,49 @@
 import AgentPorts
 
 /// The bytes of a file that came from outside, or a part of them. Each access is checked against their number.
-struct ForeignBytes: Sendable {
+struct ForeignBytes {
     /// The name for messages.
     let name: String
     let length: Int64
-    /// The place of the first byte within the whole file.
+    /// The place of the first byte within its source.
     let start: Int64
+    /// Whether the source is not the uploaded file itself. Then no other program can read these bytes where they are.
+    let isPacked: Bool
     private let source: any ByteSource
 
-    init(_ source: any ByteSource, name: String) {
-        self.name = name
-        length = source.length
-        start = 0
-        self.source = source
+    private static let longestText: Int64 = 8 << 20
+
+    init(_ source: any ByteSource, name: String, isPacked: Bool = false) {
+        self.init(name: name, length: source.length, start: 0, isPacked: isPacked, source: source)
     }
 
-    private init(name: String, length: Int64, start: Int64, source: any ByteSource) {
+    private init(name: String, length: Int64, start: Int64, isPacked: Bool, source: any ByteSource) {
         self.name = name
         self.length = length
         self.start = start
+        self.isPacked = isPacked
         self.source = source
+    }
+
+    /// Returns a whole descriptor. Old programs write UTF-16 or Latin-1.
+    func text() throws(VolumeError) -> String {
+        guard length <= Self.longestText else { throw refusal("is too large for a descriptor", "Export the machine again.") }
+        let all = try bytes(at: 0, count: Int(length))
+        guard all.starts(with: [0xFF, 0xFE]) || all.starts(with: [0xFE, 0xFF]) else {
+            let text = all.prefix { $0 != 0 }
+            return String(validating: text, as: UTF8.self) ?? String(decoding: text.map(UInt16.init), as: UTF16.self)
+        }
+        let fields = Fields(bytes: all, order: all[0] == 0xFF ? .little : .big)
+        return String(decoding: stride(from: 2, to: all.count - 1, by: 2).map { fields.number(at: $0, as: UInt16.self) }, as: UTF16.self)
+    }
+
+    /// Reads the place of all headers, while a decompressor is there. It keeps these bytes for later.
+    func readAhead() throws(VolumeError) { if isPacked { _ = try bytes(at: 0, most: 1) } }
+
+    /// The next stretch at or behind `offset` that may have other bytes than zeros.
+    func data(from offset: Int64) -> Range<Int64>? {
+        guard offset < length, let range = source.data(from: start + offset), range.lowerBound < start + length else { return nil }
+        return range.lowerBound - start..<min(range.upperBound - start, length)
     }
 
     /// Returns exactly `count` bytes.
@@ -40,7 +63,7 @@ struct ForeignBytes: Sendable {
     /// Returns a part of the file under a name of its own.
     func part(at offset: Int64, length: Int64, name: String) throws(VolumeError) -> ForeignBytes {
         guard length >= 0, (0...self.length).contains(offset), length <= self.length - offset else { throw isIncomplete }
-        return ForeignBytes(name: name, length: length, start: start + offset, source: source)
+        return ForeignBytes(name: name, length: length, start: start + offset, isPacked: isPacked, source: source)
     }
 
     private func contains(_ offset: Int64, _ count: Int) -> Bool {
@@ -60,13 +83,21 @@ struct ForeignBytes: Sendable {
     ///   - advice: one sentence.
     func refusal(_ cause: String, _ advice: String) -> VolumeError { VolumeError(.other, "\(PlainText.shown(name)) \(cause). \(advice)") }
 
-    private var isIncomplete: VolumeError { refusal("is incomplete or damaged", "Check the file, then upload it again.") }
+    var isIncomplete: VolumeError { refusal("is incomplete or damaged", "Check the file, then upload it again.") }
+    var wasChanged: VolumeError { refusal("was changed on the server after its upload", "Upload the file again.") }
 }
 
-/// The origin of foreign bytes: a file, or the memory in a test.
-protocol ByteSource: Sendable {
+/// The origin of foreign bytes: a file, the output of a decompressor, or parts of them.
+protocol ByteSource {
     var length: Int64 { get }
 
     /// Returns exactly `count` bytes. The range is within `length`.
     func bytes(at offset: Int64, count: Int, of name: String) throws(VolumeError) -> [UInt8]
+
+    /// See `ForeignBytes.data`. The offset is within `length`.
+    func data(from offset: Int64) -> Range<Int64>?
+}
+
+extension ByteSource {
+    func data(from offset: Int64) -> Range<Int64>? { offset..<length }
 }

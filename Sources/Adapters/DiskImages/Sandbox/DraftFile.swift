@@ -59,6 +59,33 @@ final class DraftFile: Sendable {
         _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
     }
 
+    /// Writes bytes that no program can read where they are. Zeros stay holes.
+    ///
+    /// - Parameter step: called after each mebibyte, with the offset and with the number of bytes that were written in all.
+    func fill(from content: ForeignBytes, step: (Int64, Int64) throws(VolumeError) -> Void) throws(VolumeError) {
+        let file = open(path, O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { throw .system("open \(path)", errno) }
+        defer { close(file) }
+        let zeros = [UInt8](repeating: 0, count: 64 << 10)
+        var (offset, written): (Int64, Int64) = (0, 0)
+        while let range = content.data(from: offset) {
+            let piece = try content.bytes(at: range.lowerBound, count: min(range.count, 1 << 20))
+            for start in stride(from: 0, to: piece.count, by: zeros.count) {
+                var rest = piece[start...].prefix(zeros.count)
+                guard rest.withUnsafeBufferPointer({ $0.baseAddress.map { memcmp($0, zeros, rest.count) } }) != 0 else { continue }
+                while !rest.isEmpty {
+                    let place = off_t(range.lowerBound) + off_t(rest.startIndex)
+                    let count = rest.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, place) }
+                    guard count > 0 || errno == EINTR else { throw .system("write \(path)", errno) }
+                    rest = rest.dropFirst(max(0, count))
+                    written += Int64(max(0, count))
+                }
+            }
+            offset = range.lowerBound + Int64(piece.count)
+            try step(offset, written)
+        }
+    }
+
     /// The file is complete.
     func keep() { isKept.store(true, ordering: .sequentiallyConsistent) }
 }

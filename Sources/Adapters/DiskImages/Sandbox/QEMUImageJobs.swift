@@ -50,9 +50,9 @@ extension Sandbox.Job {
     /// the file that a header names.
     private static func image(of member: PackageMember, in path: String) -> String {
         let file = "{\"driver\":\"\(driver(of: path))\",\"filename\":\"\(Sandbox.source)\"}"
-        // Only a package has something before its first image. QEMU wants whole sectors, and tar fills the last one with zeros.
+        // Only a package or an unpacked copy has more than the image. QEMU wants whole sectors, and the last one is filled with zeros.
         let sectors = (member.length + ImageHeader.sectorBytes - 1) / ImageHeader.sectorBytes
-        let place = member.offset == 0 ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
+        let place = member.offset == 0 && !member.isPacked ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
         let part = "{\"driver\":\"raw\",\(place)\"file\":\(file)}"
         // For most makers, QEMU would compute the size from cylinders and heads, and lose the last sectors.
         let size = member.format == .vhd ? "\"force_size_calc\":\"current_size\"," : ""

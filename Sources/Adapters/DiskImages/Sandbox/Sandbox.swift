@@ -14,10 +14,12 @@ struct Sandbox: Sendable {
         /// The Debian package of the program.
         let package: String
         let arguments: [String]
-        /// A file or folder for reading, at `/source`.
-        let source: String
+        /// A file or folder for reading, at `/source`. Nil for a program that reads its standard input.
+        let source: String?
         /// A file for writing, at `/draft`. It must exist.
         var draft: String?
+        /// The size that the draft cannot exceed. The server's temporary folder is small.
+        var draftBytes: Int?
         /// Whether a client has sent the source. An error of the program is then probably about that file.
         var isSourceForeign = true
     }
@@ -40,10 +42,7 @@ struct Sandbox: Sendable {
     func run(
         _ job: Job, check: () throws(VolumeError) -> Void, onOutput: (UnsafeRawBufferPointer) throws(VolumeError) -> Void
     ) throws(VolumeError) {
-        for (program, package) in [(job.program, job.package), (Self.bubblewrap, "bubblewrap")] where access(program, X_OK) != 0 {
-            throw VolumeError(
-                .other, "The program \(program) is missing on a server. Run `apt-get install \(package)` on all servers, then try again.")
-        }
+        try Self.requirePrograms(of: job)
         let words = Self.command(for: job)
         let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()))
         switch try child.run(input: CallFilter.bytes, check: check, onOutput: onOutput) {
@@ -80,24 +79,33 @@ struct Sandbox: Sendable {
         return output
     }
 
-    static func command(for job: Job) -> [String] {
+    static func requirePrograms(of job: Job) throws(VolumeError) {
+        for (program, package) in [(job.program, job.package), (bubblewrap, "bubblewrap")] where access(program, X_OK) != 0 {
+            throw VolumeError(
+                .other, "The program \(program) is missing on a server. Run `apt-get install \(package)` on all servers, then try again.")
+        }
+    }
+
+    /// - Parameter filter: the descriptor from which bubblewrap reads `CallFilter.bytes`.
+    static func command(for job: Job, filterAt filter: Int = 0) -> [String] {
         let limits = [
             // Domain-0 has little memory. If it runs out, this program ends first, and no device model.
             "/usr/bin/choom", "-n", "1000", "--", "/usr/bin/nice", "-n", "10",
-            "/usr/bin/prlimit", "--data=\(memoryBytes)", "--stack=\(stackBytes)", "--nofile=\(openFiles)", "--core=0", "--",
+            "/usr/bin/prlimit", "--data=\(memoryBytes)", "--stack=\(stackBytes)", "--nofile=\(openFiles)", "--core=0",
         ]
+        let size = job.draftBytes.map { ["--fsize=\($0)"] } ?? []
         let walls = [
             bubblewrap, "--unshare-pid", "--unshare-net", "--unshare-ipc", "--cap-drop", "ALL", "--die-with-parent",
-            // The filter comes on standard input. In the agent's own process group, `kill 0` would reach the agent.
-            "--seccomp", "0", "--new-session",
+            // In the agent's own process group, `kill 0` would reach the agent.
+            "--seccomp", "\(filter)", "--new-session",
             "--ro-bind", "/usr/lib", "/usr/lib", "--ro-bind-try", "/usr/lib64", "/usr/lib64",
             "--symlink", "usr/lib", "/lib", "--symlink", "usr/lib64", "/lib64",
             "--ro-bind", job.program, job.program, "--dev-bind", "/dev/null", "/dev/null",
         ]
-        var files = [isDevice(job.source) ? "--dev-bind" : "--ro-bind", job.source, source]
+        var files = job.source.map { [isDevice($0) ? "--dev-bind" : "--ro-bind", $0, source] } ?? []
         if let draft = job.draft { files += [isDevice(draft) ? "--dev-bind" : "--bind", draft, Self.draft] }
         // The root folder is in memory, and no limit counts it.
-        return limits + walls + files + ["--remount-ro", "/", "--chdir", "/", "--", job.program] + job.arguments
+        return limits + size + ["--"] + walls + files + ["--remount-ro", "/", "--chdir", "/", "--", job.program] + job.arguments
     }
 
     /// Whether the path is a device, such as a logical volume. In a usual mount, devices cannot be opened.

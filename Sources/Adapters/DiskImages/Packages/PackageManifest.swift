@@ -3,7 +3,7 @@ import OpenSSLTransport
 
 /// The checksums of the files in an OVA package (DSP0243 §5.1): lines like `SHA256(disk1.vmdk)= 5891b5b5…`.
 struct PackageManifest {
-    private static let longest = 1 << 20
+    private static let longest = 256 << 10
     private static let chunkBytes = 1 << 20
 
     private let entries: [(algorithm: RunningDigest.Algorithm, file: String, digest: String)]
@@ -12,7 +12,7 @@ struct PackageManifest {
         guard manifest.length <= Self.longest else {
             throw manifest.refusal("(the list of checksums in the OVA file) is too large, and is probably damaged", Self.advice)
         }
-        let text = String(decoding: try manifest.bytes(at: 0, count: Int(manifest.length)), as: UTF8.self)
+        let text = try manifest.text().drop { $0 == "\u{FEFF}" }
         var entries: [(RunningDigest.Algorithm, String, String)] = []
         for line in text.split(whereSeparator: \.isNewline) where !line.allSatisfy(\.isWhitespace) {
             guard let match = line.wholeMatch(of: #/\s*([A-Za-z0-9-]+)\s*\((.+)\)\s*=\s*([0-9A-Fa-f]+)\s*/#),
@@ -30,11 +30,11 @@ struct PackageManifest {
     /// Reads the listed files and compares their checksums.
     ///
     /// - Parameter isWanted: asked again and again. The check ends when it returns false.
-    func check(_ archive: TarArchive, while isWanted: () -> Bool) throws(VolumeError) {
-        for entry in entries {
-            guard let file = archive.file(entry.file) else {
-                throw VolumeError(.other, "The OVA file does not contain \(PlainText.shown(entry.file)). \(Self.advice)")
-            }
+    func check(in folder: PackageFolder, while isWanted: () -> Bool) throws(VolumeError) {
+        var checked: Set<String> = []
+        for entry in entries where isWanted() {
+            // The reader of the descriptor has refused a missing file if the machine needs it.
+            guard let file = try folder.joinedFile(entry.file), checked.insert(file.name).inserted else { continue }
             let digest = RunningDigest(entry.algorithm)
             var offset: Int64 = 0
             while offset < file.length, isWanted() {
@@ -48,5 +48,5 @@ struct PackageManifest {
         }
     }
 
-    private static let advice = "Upload the OVA file again, or export the machine again."
+    private static let advice = "Copy or export the machine again. If you have edited the file, delete the .mf file."
 }

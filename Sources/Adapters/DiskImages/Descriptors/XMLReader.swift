@@ -1,3 +1,5 @@
+import AgentPorts
+
 /// Reads the part of XML that machines write: elements, attributes, text, comments and the five entities.
 ///
 /// A document type is refused. So a document can neither name a file of the server, nor grow while it is read.
@@ -9,7 +11,7 @@ struct XMLReader {
     }
 
     private static let mostDepth = 32
-    private static let mostElements = 20_000
+    private static let mostElements = 100_000
     private static let mostAttributes = 64
 
     private let bytes: [UInt8]
@@ -23,6 +25,13 @@ struct XMLReader {
         guard String(validating: bytes, as: UTF8.self) != nil else { throw Mistake(line: 1, reason: "is not UTF-8") }
         var reader = XMLReader(bytes)
         return try reader.readDocument()
+    }
+
+    static func read(_ file: ForeignBytes) throws(VolumeError) -> XMLElement {
+        let text = try file.text()
+        do throws(Mistake) { return try read(Array(text.utf8)) } catch {
+            throw file.refusal("\(error.reason) (line \(error.line))", "Export the machine again, or import only its disk images.")
+        }
     }
 
     private mutating func readDocument() throws(Mistake) -> XMLElement {
@@ -136,7 +145,7 @@ struct XMLReader {
         default:
             let code = name.hasPrefix("#x") ? UInt32(name.dropFirst(2), radix: 16) : name.hasPrefix("#") ? UInt32(name.dropFirst()) : nil
             guard let scalar = code.flatMap(Unicode.Scalar.init), scalar.value != 0 else {
-                throw mistake("has the unknown XML entity &\(name);")
+                throw mistake("has the unknown XML entity &\(PlainText.shown(name));")
             }
             return String(scalar)
         }

@@ -17,8 +17,9 @@ struct XMLElement: Hashable {
     func child(_ name: String) -> XMLElement? { children.first { $0.name == name } }
 
     /// The text of a child, without blanks around it. Nil if there is none.
-    func value(_ name: String) -> String? {
-        guard let text = child(name)?.text else { return nil }
+    func value(_ name: String) -> String? { child(name)?.trimmedText }
+
+    var trimmedText: String? {
         let start = text.drop(while: \.isWhitespace)
         guard let last = start.lastIndex(where: { !$0.isWhitespace }) else { return nil }
         return String(start[...last])

@@ -1,0 +1,111 @@
+import AgentPorts
+import PoolModel
+
+/// Reads ova.xml, the first file of an XVA export of XenServer or XCP-ng. It has records of xapi's database as XML-RPC values.
+struct XVADescriptor {
+    private static let advice = "Export the machine again with `xe vm-export`."
+
+    private let file: ForeignBytes
+    private let records: [(kind: String, reference: String, fields: XMLElement)]
+    private let places: [String: Int]
+
+    init(_ file: ForeignBytes) throws(VolumeError) {
+        self.file = file
+        guard let objects = try XMLReader.read(file).member("objects") else { throw file.refusal("is not from an XVA file", Self.advice) }
+        records = objects.elements.compactMap { object in
+            object.member("snapshot").map { (object.word("class"), object.word("id"), $0) }
+        }
+        places = Dictionary(records.enumerated().map { ($0.element.reference, $0.offset) }) { first, _ in first }
+    }
+
+    private func record(_ reference: String) -> XMLElement? { places[reference].map { records[$0].fields } }
+
+    /// The records that a list names, in the order of a numbered field.
+    private func records(_ list: String, of machine: XMLElement, by field: String) -> [XMLElement] {
+        let found = (machine.member(list)?.elements ?? []).prefix(4 * PackagedMachine.mostElements).compactMap { record($0.scalar) }
+        let numbers = found.map { Self.position($0.word(field)) }
+        return found.indices.sorted { (numbers[$0], $0) < (numbers[$1], $1) }.map { found[$0] }
+    }
+
+    /// The number of a device that is written as `1` or as `xvdb`.
+    private static func position(_ text: String) -> Int { Int(text) ?? text.utf8.last.map { Int($0) - 97 } ?? .max }
+
+    /// - Parameter blocks: the content of each disk, by its reference.
+    func package(_ blocks: [String: JoinedBytes]) throws(VolumeError) -> DescribedPackage {
+        let all = records.filter { $0.kind == "VM" }.map(\.fields)
+        let present = all.filter { !$0.isOn("is_a_snapshot") }
+        guard let source = present.first ?? all.first, present.count <= 1 else {
+            throw file.refusal("describes \(present.count) virtual machines, and an import makes one", Self.advice)
+        }
+        var machine = try machine(source)
+        if all.count > 1 { machine.omit(.state, "snapshots") }
+        for interface in records("VIFs", of: source, by: "device") {
+            machine.addInterface(in: record(interface.word("network"))?.word("name_label") ?? "", address: interface.word("MAC"))
+        }
+        var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
+        let devices = records("VBDs", of: source, by: "userdevice")
+        // An hvm guest boots from its first disk, whichever is marked.
+        let first = machine.domainType == nil ? [] : ["true"]
+        for device in PackagedMachine.inBootOrder(devices, first: first, by: { "\($0.isOn("bootable"))" }) {
+            let reference = device.word("VDI")
+            let disk = record(reference)
+            guard device.word("type").lowercased() == "disk" else {
+                drives.append(nil)
+                if let disk { machine.omit(.medium, disk.word("name_label")) }
+                continue
+            }
+            guard let disk, let content = blocks[reference], let size = Int64(disk.word("virtual_size")) else {
+                throw file.refusal("names the disk \(PlainText.shown(reference)), but the XVA file has no data for it", Self.advice)
+            }
+            // xapi always writes the last block.
+            guard content.length == size else {
+                throw file.refusal("gives the disk \(PlainText.shown(reference)) \(size) bytes, but it has \(content.length)", Self.advice)
+            }
+            disks.append(PackageImage(.raw, ForeignBytes(content, name: reference, isPacked: true)))
+            if disk.isOn("sharable") { machine.omit(.sharing, disk.word("name_label")) }
+            if device.word("mode") == "RO" { machine.omit(.setting, "read-only mode of \(disk.word("name_label"))") }
+        }
+        var package = DescribedPackage(of: file)
+        try package.add(machine, disks: disks, drives: drives)
+        return package
+    }
+
+    private func machine(_ source: XMLElement) throws(VolumeError) -> PackagedMachine {
+        let bytes = ["memory_dynamic_max", "memory_static_max"].lazy.compactMap { Int64(source.word($0)) }.first { $0 > 0 }
+        guard let bytes, let processors = Int(source.word("VCPUs_at_startup")), processors > 0 else {
+            throw file.refusal("states no valid memory or number of CPUs", Self.advice)
+        }
+        var machine = PackagedMachine(name: source.word("name_label"), memory: Mebibytes(roundingUp: bytes), virtualCPUs: processors)
+        machine.summary = source.word("name_description")
+        machine.uuid = UniqueIdentifier(loosely: source.word("uuid"))
+        let type = source.word("domain_type")
+        let isParavirtualized = type.hasPrefix("pv") || type != "hvm" && source.word("HVM_boot_policy").isEmpty
+        if isParavirtualized {
+            machine.domainType = type == "pvh" ? .pvh : .pv
+            for key in ["PV_kernel", "PV_args"] where !source.word(key).isEmpty { machine.omit(.setting, "\(key) \(source.word(key))") }
+        } else {
+            let named = source.member("HVM_boot_params")?.word("firmware") ?? ""
+            machine.useFirmware(named: named.isEmpty ? "bios" : named)
+        }
+        let tools = record(source.word("guest_metrics"))?.member("os_version")
+        let words = [tools?.word("distro"), source.word("reference_label"), source.member("other_config")?.word("base_template_name")]
+        machine.system = words.lazy.compactMap { $0.flatMap(GuestSystem.init(describedAs:)) }.first
+        if source.member("platform")?.isOn("secureboot") == true { machine.omit(.secureBoot) }
+        if Int(source.member("platform")?.word("cores-per-socket") ?? "") ?? 1 > 1 { machine.omit(.setting, "cores-per-socket") }
+        if machine.firmware == .uefi { machine.omit(.variables) }
+        if source.word("power_state") == "Suspended" { machine.omit(.state, "memory") }
+        if source.member("VTPMs")?.elements.isEmpty == false { machine.omit(.tpm) }
+        for list in ["VGPUs", "VUSBs", "attached_PCIs"] where source.member(list)?.elements.isEmpty == false { machine.omit(.device, list) }
+        return machine
+    }
+}
+
+// The element `value` of XML-RPC.
+extension XMLElement {
+    fileprivate var scalar: String { (children.first ?? self).trimmedText ?? "" }
+    fileprivate var elements: [XMLElement] { child("array")?.child("data")?.children ?? [] }
+
+    fileprivate func member(_ name: String) -> XMLElement? { child("struct")?.children.first { $0.value("name") == name }?.child("value") }
+    fileprivate func word(_ name: String) -> String { member(name)?.scalar ?? "" }
+    fileprivate func isOn(_ name: String) -> Bool { ["true", "1"].contains(word(name)) }
+}

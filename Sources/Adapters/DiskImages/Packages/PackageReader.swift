@@ -1,0 +1,129 @@
+import AgentPorts
+import OpenSSLTransport
+import PoolModel
+
+/// Finds the machine and the disk images of an uploaded file: a single image, or a tar archive. Both may be compressed.
+struct PackageReader {
+    /// An image of the package. `bytes` are unpacked, and nil for an empty disk.
+    struct Member {
+        var record: PackageMember
+        let bytes: ForeignBytes?
+    }
+
+    private let file: ForeignBytes
+    private let allowance: DecompressedBytes.Allowance
+    private let isWanted: () -> Bool
+
+    /// - Parameter isWanted: asked again and again. The work ends when it returns false.
+    init(of file: ForeignBytes, _ limits: ImageLimits = ImageLimits(), while isWanted: @escaping () -> Bool = { true }) {
+        self.file = file
+        self.isWanted = isWanted
+        allowance = DecompressedBytes.Allowance(forPackageOf: file.length, limits, while: isWanted)
+    }
+
+    /// Reads the whole package, and compares it with its checksums.
+    func contents() throws(VolumeError) -> (members: [Member], machines: [PackagedMachine]) {
+        var package = try describe(isChecked: true)
+        var members: [Member] = []
+        for image in package.images {
+            let member = try member(image)
+            members.append(member)
+            if let stated = image.statedSize, Mebibytes(roundingUp: stated) > member.record.size {
+                package.omit([ImportOmission(.setting, "capacity of \(image.name), which is larger than its image")])
+            }
+        }
+        return (members, package.machines)
+    }
+
+    /// Finds one image again.
+    func bytes(of wanted: PackageMember) throws(VolumeError) -> ForeignBytes {
+        let images = try describe(isChecked: false).images
+        // A single image has the name that the caller gave the file.
+        guard let image = images.first(where: { $0.name == wanted.name }), case let found = try member(image), let bytes = found.bytes,
+            found.record.format == wanted.format, found.record.length == wanted.length, found.record.size == wanted.size
+        else { throw file.wasChanged }
+        return bytes
+    }
+
+    private func describe(isChecked: Bool) throws(VolumeError) -> DescribedPackage {
+        let stream = try DecompressedBytes(file, allowance)
+        let content = stream.map { ForeignBytes($0, name: file.name, isPacked: true) } ?? file
+        guard try TarReader.isArchive(content) else {
+            var package = DescribedPackage(of: file)
+            try package.add(PackageImage(.image, try content.part(at: 0, length: try stream?.measure() ?? file.length, name: file.name)))
+            return package
+        }
+        let package: DescribedPackage
+        if try content.has(Array(XVAArchive.descriptorName.utf8) + [0], at: 0) {
+            package = try XVAArchive.read(content, while: isWanted, isSound: isChecked ? Self.isSound : nil)
+        } else {
+            package = try describe(try TarArchive(content), isChecked: isChecked) { () throws(VolumeError) in _ = try stream?.measure() }
+        }
+        _ = try stream?.measure()
+        return package
+    }
+
+    /// - Parameter finish: reads the rest of a compressed archive, before any reader goes back.
+    private func describe(
+        _ archive: TarArchive, isChecked: Bool, finish: () throws(VolumeError) -> Void
+    ) throws(VolumeError) -> DescribedPackage {
+        try finish()
+        guard let (descriptor, format) = try DescriptorFormat.choose(among: archive.files.map(\.name), in: file.name),
+            let found = archive.file(descriptor)
+        else {
+            guard archive.files.count == 1 else {
+                throw file.refusal(
+                    "is a tar archive without an .ovf, .vmx or vm.cfg file", "Unpack it with `tar -xf FILE`, then import the disk images.")
+            }
+            var package = DescribedPackage(of: file)
+            try package.add(PackageImage(.image, archive.files[0]))
+            return package
+        }
+        let folder = PackageFolder(around: found) { archive.file($0) }
+        var package = try format.read(folder)
+        // Logs, lists of snapshots and the like are nothing that a guest has.
+        let quiet = [".mf", ".nvram", ".log", ".vmsd", ".vmxf", ".hlog", ".scoreboard", "-ctk.vmdk"]
+        let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }
+        package.omit(unused.map { ImportOmission(.file, $0) })
+        if isChecked, let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {
+            try PackageManifest(manifest).check(in: folder, while: isWanted)
+        }
+        return package
+    }
+
+    private func member(_ image: PackageImage) throws(VolumeError) -> Member {
+        guard var bytes = image.bytes else {
+            let size = image.statedSize ?? 0
+            try ImageHeader.check(size: size, of: file)
+            return Member(record: PackageMember(name: image.name, format: .raw, length: 0, size: Mebibytes(roundingUp: size)), bytes: nil)
+        }
+        if image.content != .raw, let stream = try DecompressedBytes(bytes, allowance) {
+            let content = ForeignBytes(stream, name: bytes.name, isPacked: true)
+            try content.readAhead()
+            bytes = try content.part(at: 0, length: try stream.measure(), name: bytes.name)
+        }
+        let header = image.content == .image ? try ImageHeader(of: bytes) : nil
+        let (format, size) = (header?.format ?? .raw, header?.bytes ?? bytes.length)
+        try ImageHeader.check(size: size, of: bytes)
+        // The server needs room for a copy of such an image, and the quota counts only the disk.
+        guard !bytes.isPacked || bytes.length <= 2 * size + (256 << 20) else {
+            throw bytes.refusal("is much larger than its disk", "Convert it with `qemu-img convert -O qcow2 FILE new.qcow2` first.")
+        }
+        var record = PackageMember(
+            name: image.name, format: format, offset: bytes.isPacked ? 0 : bytes.start, length: bytes.length,
+            size: Mebibytes(roundingUp: size))
+        (record.isPacked, record.isCD) = (bytes.isPacked, image.content == .cd)
+        if image.content == .image, format == .raw { record.isUnrecognised = try !RawContent.isKnownDisk(bytes) }
+        if image.content != .cd, format == .raw { record.firmware = try PartitionTable.firmware(of: bytes) }
+        return Member(record: record, bytes: bytes)
+    }
+
+    /// An XVA file has XXH64 or, before XenServer 8.1, SHA-1.
+    private static func isSound(_ block: [UInt8], _ checksum: String) -> Bool {
+        let digits = checksum.filter { !$0.isWhitespace }.lowercased()
+        guard digits.count > 16 else { return UInt64(digits, radix: 16) == XXHash.of(block) }
+        let digest = RunningDigest(.sha1)
+        digest.add(block)
+        return digest.hexadecimal() == digits
+    }
+}
