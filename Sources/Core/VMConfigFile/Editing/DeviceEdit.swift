@@ -175,7 +175,7 @@ extension DomainSettings {
                 kind: .taken, cause: "An interface with `devid` \(given) already exists.", remedy: "Choose another `devid`, or omit it.")
         }
         let next = interfaces.compactMap(\.deviceID).max().map { $0 + 1 } ?? 0
-        interfaces.append(added)
+        interfaces.append(withCard(added))
         // An existing interface keeps its number, because the guest identifies the interface by it.
         if added.deviceID == nil { interfaces[interfaces.count - 1].deviceID = next }
         let interface = interfaces[interfaces.count - 1]
