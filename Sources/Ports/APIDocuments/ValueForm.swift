@@ -29,5 +29,5 @@ package enum ValueForm: Hashable, Sendable {
     case serverStatus, role, domainType, repositoryKind, repositoryStatus, volumeKind, newVolumeKind, volumeStatus, adoptedKind
     case adoptionStatus, imageFormat, packageType, machineStatus, machineIntent, machineOperation, onPowerOff, endAction, placementRefusal
     case ruleKind, ruleStrength, tokenStatus, operatorRole, accountStatus, taskKind, taskStatus, eventKind, changedObject, objectChange
-    case poolRefusal, problemType, eventTarget, principal
+    case poolRefusal, problemType, eventTarget, principal, firmware, guestSystem
 }

@@ -131,6 +131,8 @@ extension ValueForm {
         case .serverStatus: words(of: ServerStatusWord.self, example: .active)
         case .role: text(words: ServerRoles.all.words, example: ServerRoles.virtualMachine.words.joined())
         case .domainType: words(of: PoolModel.DomainType.self, example: .pv)
+        case .firmware: words(of: Firmware.self, example: .uefi)
+        case .guestSystem: words(of: GuestSystem.self, example: .linux)
         case .repositoryKind: words(of: RepositoryKind.self, example: .folder)
         case .repositoryStatus: words(of: RepositoryStatusWord.self, example: .ready)
         case .volumeKind: words(of: VolumeKind.self, example: .disk)
