@@ -11,10 +11,10 @@ case $purpose in
   # For `make demo`, which makes a backup.
   demo) packages=("${program[@]}" restic) ;;
   # openssl is the program: a test checks our certificates with it. The tests of the storage download with curl, and make small XFS file
-  # systems. The last five are for the import of disk images and for backups; servers need them, too.
+  # systems. The last ones are for the import of disk images and for backups; servers need them, too.
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
-    packages+=(qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
+    packages+=(fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
   # For `make test-backup`. The SSH server is only unpacked: see install-servers.sh in Tests/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.

@@ -17,14 +17,17 @@ struct PackageTests {
 
         let contents = try await tool.inspect(workshop.path("shop.ova"), name: "shop.ova")
 
-        #expect(contents.machines.first?.name == "shop & more")
-        #expect(contents.members.map(\.name) == ["shop-disk1.vmdk", "shop-disk2.vmdk", "empty"])
-        #expect(contents.members.map(\.size) == [Mebibytes(8), Mebibytes(8), Mebibytes(3_072)])
+        let machine = try #require(contents.machines.first)
+        #expect(machine.name == "shop & more" && machine.memory == Mebibytes(4_096) && machine.virtualCPUs == 2)
+        #expect(machine.disks == ["shop-disk1.vmdk", "shop-disk2.vmdk", "empty-3072M"] && machine.drives == ["tools.iso"])
+        #expect(machine.interfaces.count == 1 && machine.omissions.isEmpty)
+        #expect(contents.members.map(\.size.count) == [8, 8, 3_072, 1])
         for member in contents.members {
             try await tool.convert(member, of: workshop.path("shop.ova"), to: workshop.path("\(member.name).draft")) { _ in }
         }
         for (name, bytes) in disks { #expect(try workshop.read("\(name).draft") == bytes, "\(name)") }
-        #expect(try workshop.run("stat", "-c", "%s %b", "empty.draft") == "\(3 << 30) 0\n")
+        #expect(try workshop.run("stat", "-c", "%s %b", "empty-3072M.draft") == "\(3 << 30) 0\n")
+        #expect(try workshop.read("tools.iso.draft") == Array("CD".utf8))
     }
 
     @Test("a file that differs from the manifest is refused, also if it is missing")
@@ -40,7 +43,7 @@ struct PackageTests {
 
         #expect(
             changed?.hasPrefix("shop-disk2.vmdk does not match its checksum in the manifest.") == true, "\(changed ?? "")")
-        #expect(short?.hasPrefix("The OVA file does not contain shop-disk1.vmdk.") == true, "\(short ?? "")")
+        #expect(short?.hasPrefix("shop.ovf names the disk file shop-disk1.vmdk, which is missing.") == true, "\(short ?? "")")
     }
 
     @Test("long names are read as GNU tar and pax write them", arguments: ["gnu", "pax", "ustar"])
@@ -58,14 +61,13 @@ struct PackageTests {
     }
 
     @Test(
-        "files outside of the package, links, and files with holes are refused",
+        "files outside of the package, links, and an old form of sparse files are refused",
         arguments: [
             (["-P", "--transform=s,^,../,", "secret"], "contains the path ../secret, which is not allowed"),
             (["-P", "--transform=s,^,a/../../,", "secret"], "contains the path a/../../secret, which is not allowed"),
             (["-P", "/etc/hostname"], "contains the path /etc/hostname, which is not allowed"),
             (["link"], "contains link, which is not a regular file"),
-            (["--sparse", "--format=gnu", "holes"], "contains the sparse file holes. Pack the files again"),
-            (["--sparse", "--format=pax", "holes"], "contains a sparse file. Pack the files again"),
+            (["--sparse-version=0.1", "--format=pax", "holes"], "contains a sparse file in an old form"),
             (["--hard-dereference", "secret", "secret"], "contains the file secret twice"),
         ] as [([String], String)])
     func refusesFiles(words: [String], message: String) throws {

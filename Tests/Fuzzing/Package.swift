@@ -23,9 +23,9 @@ func part(of name: String, layer: String, _ files: [String], mayImport: [Target.
 }
 
 /// The fuzz target in `Targets/<name>`. libFuzzer has the `main` function, and calls `LLVMFuzzerTestOneInput`.
-func fuzz(_ name: String, of rooms: [Target.Dependency]) -> Target {
+func fuzz(_ name: String, of rooms: [Target.Dependency], shared: [String] = []) -> Target {
     .executableTarget(
-        name: name, dependencies: rooms, path: "Targets/\(name)", sources: ["\(name).swift"],
+        name: name, dependencies: rooms, path: "Targets/\(name)", sources: ["\(name).swift"] + shared,
         swiftSettings: strict + [.unsafeFlags(["-parse-as-library"])])
 }
 
@@ -41,11 +41,15 @@ let package = Package(
         part(
             of: "DiskImages", layer: "Adapters",
             [
-                "Reading/ForeignBytes", "Reading/PlainText", "OpenVirtualization/TarArchive", "OpenVirtualization/XMLReader",
-                "OpenVirtualization/XMLElement", "OpenVirtualization/MachineDescriptor",
-            ], mayImport: ["AgentPorts", "PoolModel"]),
-        fuzz("TarArchiveFuzz", of: ["DiskImages", "AgentPorts"]),
-        fuzz("XMLFuzz", of: ["DiskImages", "PoolModel"]),
-    ],
+                "Reading/ForeignBytes", "Reading/PlainText", "Reading/Fields", "Reading/JoinedBytes", "Formats/PartitionTable",
+                "Packages/TarArchive", "Packages/XVAArchive", "Packages/XXHash", "Packages/PackageFolder", "Packages/DescribedPackage",
+                "Descriptors/XMLReader", "Descriptors/XMLElement", "Descriptors/DescriptorFormat", "Descriptors/MachineParts",
+                "Descriptors/OVFDescriptor", "Descriptors/OVFItem", "Descriptors/VMXDescriptor", "Descriptors/VMDKDescriptor",
+                "Descriptors/XVADescriptor", "Descriptors/OracleTemplate",
+            ], mayImport: ["AgentPorts", "PoolModel", "VMConfigFile"]),
+    ]
+        + ["TarArchiveFuzz", "XMLFuzz", "VMXFuzz", "XVAFuzz", "OracleTemplateFuzz"].map {
+            fuzz($0, of: ["DiskImages", "AgentPorts", "PoolModel"], shared: ["FuzzedPackage.swift"])
+        },
     swiftLanguageModes: [.v6]
 )

@@ -67,6 +67,7 @@ package final class PoolAPI: Sendable {
         GuestHandlers.routes,
         HealthHandlers.routes,
         HistoryHandlers.routes,
+        ImportHandlers.routes,
         JoinHandlers.routes,
         MachineActionHandlers.routes,
         MachineDraftHandlers.routes,

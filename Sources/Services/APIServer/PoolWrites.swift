@@ -74,6 +74,21 @@ final class PoolWrites: Sendable {
         }
     }
 
+    /// Returns the refusal that a command would get now. It costs as much as a write, so it counts as one.
+    func refusal(of command: PoolCommand, for request: APIRequest) async throws(APIRefusal) -> APIRefusal? {
+        let caller = try await callers.caller(of: request)
+        let entry = PoolEntry(command: command, principal: caller.principal, proposedAt: clock.now().wall)
+        if caller.hasShares, let wait = limiter.admit(command, size: 0, by: caller, at: clock.now().monotonic) {
+            throw .tooMany("You are making more than \(APILimits.changesPerSecond) changes per second.", wait: wait)
+        }
+        switch await pool.rehearse(entry) {
+        case .value(let refusal?, let context):
+            return await refused(refusal, by: context, command, seenBy: request.reader?.visibility ?? .nothing)
+        case .value(nil, _): return nil
+        case .refused(let cause, let context): throw .notTaken(cause, context)
+        }
+    }
+
     /// Refuses a write before it reaches the log.
     private func admit(_ entry: PoolEntry, by caller: Caller, seenBy visibility: Visibility) async throws(APIRefusal) {
         guard caller.hasShares else { return }

@@ -20,6 +20,8 @@ extension RandomCommands {
         let size = Mebibytes(100 * (1 + random.below(20)))
         let volume = random.choice(Self.volumes(in: state))
         switch random.below(10) {
+        case 0 where size.count > 1_500:
+            return .createVolume(Self.volume("machine.ova", .download(url: "https://example.org/a", nil), in: repository, .package))
         case 0..<3: return .createVolume(Self.volume("disk\(random.below(6))", .empty(size), in: repository))
         case 3, 4:
             guard let volume else { return nil }
@@ -63,9 +65,14 @@ extension RandomCommands {
         guard let repository = Self.repository(in: state) else { return ([], []) }
         if bits & 1 == 0 {
             let names = (0...Int(bits >> 4 & 1)).map { "\(machine)-\(bits >> 8 & 3)-\($0)" }
-            let volumes = names.map { Self.volume($0, .empty(Mebibytes(100)), in: repository) }
+            // An import makes a disk, and sometimes a CD.
+            let package = Self.volumes(in: state).first { $0.contents != nil && bits >> 5 & 1 == 0 }
+            let volumes = zip(names, [VolumeKind.disk, .iso]).map { name, kind in
+                guard let package else { return Self.volume(name, .empty(Mebibytes(100)), in: repository) }
+                return Self.volume(name, .imported(from: .numbered(package.id), member: kind == .iso ? "cd" : "disk"), in: repository, kind)
+            }
             let paths = volumes.map { repository.place.path(of: $0.kind.file(named: $0.name, in: repository.place.kind)) }
-            return (paths.map { MachineDisk($0, .write) }, volumes)
+            return (zip(paths, volumes).map { MachineDisk($0, $1.kind == .iso ? .read : .write) }, volumes)
         }
         let known = Self.volumes(in: state).filter { $0.kind == .disk && $0.repository == repository.id }
         guard !known.isEmpty else { return ([], []) }

@@ -76,7 +76,7 @@ struct SimulatedStorage {
         if !forgets { discard(path, of: attempt.job) }
         if let file = files[path] {
             return file.job == attempt.job && file.volume == place.label.identity
-                ? .done(StorageFindings(size: file.size)) : .failed(cause: .foreign("\(path) exists already. Choose another name."))
+                ? .done(Self.findings(file, at: path)) : .failed(cause: .foreign("\(path) exists already. Choose another name."))
         }
 
         return nil
@@ -93,7 +93,14 @@ struct SimulatedStorage {
             return .failed(cause: .foreign("The draft of \(path) has disappeared. Try again."))
         }
         files[path] = draft
-        return .done(StorageFindings(size: draft.size))
+        return .done(Self.findings(draft, at: path))
+    }
+
+    /// Each package has a disk and a CD.
+    private static func findings(_ file: File, at path: String) -> StorageFindings {
+        var members = ["disk", "cd"].map { PackageMember(name: $0, format: .raw, length: 1, size: Mebibytes(100)) }
+        (members[0].isPacked, members[1].isCD) = (true, true)
+        return StorageFindings(size: file.size, contents: path.contains("machine.ova") ? PackageContents(members: members) : nil)
     }
 
     mutating func discard(_ path: String, of job: TaskID) {

@@ -59,24 +59,7 @@ package struct PackageLayout: Sendable {
         return header(name, bytes: bytes) + content + [UInt8](repeating: 0, count: Int(Self.rounded(bytes) - bytes))
     }
 
-    private func header(_ name: String, bytes: Int64) -> [UInt8] {
-        var block = [UInt8](repeating: 0, count: Self.blockBytes)
-        func put(_ field: some Collection<UInt8>, at offset: Int) { block.replaceSubrange(offset..<offset + field.count, with: field) }
-        func octal(_ number: Int64, digits: Int) -> [UInt8] {
-            Array((String(repeating: "0", count: digits) + String(number, radix: 8)).utf8.suffix(digits))
-        }
-        put(name.utf8, at: 0)
-        put(octal(0o644, digits: 7), at: 100)
-        put(octal(0, digits: 7), at: 108)
-        put(octal(0, digits: 7), at: 116)
-        // From 8 GiB on, the length has no room in octal digits. GNU tar, VMware and VirtualBox then use a binary number.
-        put(bytes < 1 << 33 ? octal(bytes, digits: 11) : [0x80, 0, 0, 0] + withUnsafeBytes(of: bytes.bigEndian, Array.init), at: 124)
-        put(octal(max(0, seconds), digits: 11), at: 136)
-        put("        0".utf8, at: 148)
-        put("ustar\u{0}00".utf8, at: 257)
-        put(octal(block.reduce(0) { $0 + Int64($1) }, digits: 6) + [0], at: 148)
-        return block
-    }
+    private func header(_ name: String, bytes: Int64) -> [UInt8] { TarHeader.bytes(name, length: bytes, seconds: seconds) }
 
     // MARK: The descriptor
 

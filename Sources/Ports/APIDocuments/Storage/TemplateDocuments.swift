@@ -13,6 +13,7 @@ package struct TemplateDocument: PageElement {
     package var owner: String?
     package var group: String?
     package var configuration: String?
+    package var notes: [String]?
 
     package static let listKey = "templates"
     package static let schema = SchemaNotes(
@@ -33,6 +34,7 @@ package struct TemplateDocument: PageElement {
             Field("owner", .accountName, "The name of the account that it belongs to; absent if it belongs to none."),
             Field("group", .groupName, "The name of the group that shares it; absent if there is none."),
             Field("configuration", "The vm.cfg text. Only in the answer about a single template."),
+            Field("notes", "Sentences about everything that an import leaves out. Only in the answer to the import, if there are any."),
         ])
 
     package init(
@@ -81,6 +83,10 @@ package struct CreateTemplateRequest: APIObject {
     package var fromPackage: String?
     package var domainType: String?
     package var format: String?
+    package var size: String?
+    package var networks: [NetworkMappingRequest]?
+    package var firmware: String?
+    package var os: String?
     package var repository: String?
     package var group: String?
 
@@ -91,8 +97,14 @@ package struct CreateTemplateRequest: APIObject {
             Field("description", .description, "A text for people, at most 1,024 bytes."),
             Field("fromMachine", .machineName, "The name of a virtual machine whose disks are cloned."),
             Field("fromPackage", .volumeName, "The name of an uploaded package whose disk images are imported."),
-            Field("domainType", .packageType, "The type of the virtual machines, if the disks are imported: `hvm` (the default) or `pvh`."),
+            Field(
+                "domainType", .packageType,
+                "The type of the virtual machines, if the disks are imported (default: from the package, or `hvm`)."),
             Field("format", .words(["raw"]), "`raw` accepts any raw data in the package."),
+            Field("size", "One of the sizes that the package offers (default: its own default)."),
+            Field("networks", count: 0...64, "The network of the pool for each network of the package."),
+            Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),
+            Field("os", .guestSystem, "The operating system (default: from the package)."),
             Field(
                 "repository", .repositoryName,
                 "The name of the repository for the disks. If absent, they stay in the repository of their originals."),

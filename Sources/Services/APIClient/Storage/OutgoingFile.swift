@@ -8,7 +8,7 @@ import SystemBasics
 package actor OutgoingFile {
     package nonisolated let length: Int64
     private let path: String
-    private let file: FileStream
+    private let parts: [Part]
     private let stream = SHA256Stream()
     /// The number of bytes at the beginning of the file that are in the digest already.
     private var hashed: Int64 = 0
@@ -24,25 +24,26 @@ package actor OutgoingFile {
     /// Opens a file or a device.
     package init(path: String) throws(ClientError) {
         self.path = path
-        do {
-            file = try FileStream(reading: path)
-        } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(error.reason). Check its name and permissions.")
-        }
-        var status = stat()
-        let isFolder = fstat(file.descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-        do throws(FileStream.Failure) {
-            length = isFolder ? 0 : try file.seekToEnd()
-        } catch {
-            file.close()
-            throw .badRequest(cause: "\(path) cannot be read: \(error.reason). Check its name and permissions.")
-        }
+        parts = [try Part(file: path)]
+        length = parts[0].length
         guard length > 0 else {
             throw .badRequest(cause: "\(path) is a folder or an empty file. Choose another file.")
         }
     }
 
-    deinit { file.close() }
+    /// Sends several files of a folder as one tar archive, which is never stored.
+    ///
+    /// - Parameter header: returns the bytes before a file with this name and length.
+    package init(archiving names: [String], in folder: String, header: (String, Int64) -> [UInt8]) throws(ClientError) {
+        path = folder
+        var all: [Part] = []
+        for name in names {
+            let file = try Part(file: "\(folder)/\(name)")
+            all += [Part(header(name, file.length)), file, Part([UInt8](repeating: 0, count: Int(-file.length & 511)))]
+        }
+        parts = all + [Part([UInt8](repeating: 0, count: 1_024))]
+        length = parts.reduce(0) { $0 + $1.length }
+    }
 
     /// Refuses a disk image that somebody uploads as an ISO file. A machine could not boot from it.
     package func requireCDImage() throws(ClientError) {
@@ -91,16 +92,55 @@ package actor OutgoingFile {
     package var digest: SHA256Digest? { hashed == length ? stream.digest : nil }
 
     private func read(_ count: Int, at offset: Int64) throws(ClientError) -> [UInt8] {
+        var (piece, start) = ([UInt8](), Int64(0))
+        for part in parts where piece.count < count {
+            defer { start += part.length }
+            let place = offset + Int64(piece.count) - start
+            guard place < part.length else { continue }
+            let bytes = try part.read(Int(min(Int64(count - piece.count), part.length - place)), at: place)
+            if piece.isEmpty { piece = bytes } else { piece += bytes }
+        }
+        return piece
+    }
+}
+
+/// A file on the disk, or a few bytes between two files.
+private final class Part {
+    let length: Int64
+    private let bytes: [UInt8]
+    private let file: (stream: FileStream, path: String)?
+
+    init(_ bytes: [UInt8]) { (self.bytes, length, file) = (bytes, Int64(bytes.count), nil) }
+
+    init(file path: String) throws(ClientError) {
+        do throws(FileStream.Failure) {
+            let stream = try FileStream(reading: path)
+            var status = stat()
+            let isFolder = fstat(stream.descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+            do throws(FileStream.Failure) { length = isFolder ? 0 : try stream.seekToEnd() } catch {
+                stream.close()
+                throw error
+            }
+            (bytes, file) = ([], (stream, path))
+        } catch {
+            throw .badRequest(cause: "\(path) cannot be read: \(error.reason). Check its name and permissions.")
+        }
+    }
+
+    deinit { file?.stream.close() }
+
+    func read(_ count: Int, at offset: Int64) throws(ClientError) -> [UInt8] {
+        guard let file else { return Array(bytes.dropFirst(Int(offset)).prefix(count)) }
         let piece: [UInt8]
         do throws(FileStream.Failure) {
-            try file.seek(to: offset)
-            piece = try file.read(upTo: count)
+            try file.stream.seek(to: offset)
+            piece = try file.stream.read(upTo: count)
         } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(error.reason).")
+            throw .badRequest(cause: "\(file.path) cannot be read: \(error.reason).")
         }
         guard piece.count == count else {
             throw .badRequest(
-                cause: "\(path) shrank during the upload. Wait until no program is writing to the file, then repeat the command.")
+                cause: "\(file.path) shrank during the upload. Wait until no program is writing to the file, then repeat the command.")
         }
         return piece
     }

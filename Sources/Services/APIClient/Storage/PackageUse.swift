@@ -23,12 +23,14 @@ extension PoolClient {
     /// taken for all other accounts.
     ///
     /// - Parameter onKept: called if the package stays, so that the next attempt needs no upload.
-    package func use<Made>(package name: String, onKept: () -> Void, _ make: () async throws -> Made) async throws -> Made {
+    package func use<Made>(
+        package name: String, isKeptAfterRefusal: Bool = false, onKept: () -> Void, _ make: () async throws -> Made
+    ) async throws -> Made {
         let made: Made
         do {
             made = try await make()
         } catch {
-            if (error as? ClientError)?.isRefusal ?? false { _ = try await deleteVolume(name) } else { onKept() }
+            if !isKeptAfterRefusal, (error as? ClientError)?.isRefusal ?? false { _ = try await deleteVolume(name) } else { onKept() }
             throw error
         }
         _ = try await deleteVolume(name)

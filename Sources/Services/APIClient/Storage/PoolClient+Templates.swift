@@ -19,6 +19,10 @@ extension PoolClient {
     /// - Returns: a document with the task that deletes the disks.
     package func deleteTemplate(_ name: String) async throws(ClientError) -> DoneDocument { try await call(API.deleteTemplate, name) }
 
+    package func importMachine(_ request: ImportMachineRequest) async throws(ClientError) -> ImportDocument {
+        try await call(API.importMachine, body: request)
+    }
+
     /// Clones a virtual machine with its disks.
     package func cloneMachine(_ name: String, _ request: CloneMachineRequest) async throws(ClientError) -> MachineCreatedDocument {
         try await call(API.cloneMachine, name, body: request)

@@ -22,7 +22,9 @@ package enum StorageName {
     }
 
     /// The endings of disk images and packages.
-    package static let imageEndings = [".ova", ".qcow2", ".vmdk", ".vhdx", ".vhd", ".raw", ".img"]
+    package static let imageEndings =
+        [".ova", ".ovf", ".vmx", ".xva", ".tgz", ".tar", ".qcow2", ".vmdk", ".vhdx", ".vhd", ".raw", ".img"]
+        .flatMap { [$0, "\($0).gz", "\($0).zst"] }
 
     /// Replaces the characters that the pool does not accept, each group of them by one hyphen.
     private static func plain(_ text: String) -> String {

@@ -122,6 +122,11 @@ struct NetworkChoice {
 
     private var isUnrestricted: Bool { role == .administrator || state.formatVersion < NetworkLimits.format }
 
+    /// The names of all networks that the machine could use.
+    var options: [String] {
+        (isUnrestricted ? state.networksAndBridges : state.networks.filter { role >= .manager || $0.admits(group) }).map(\.name.text)
+    }
+
     /// The network of a machine with one interface. Nil if the caller may use none.
     func usual() throws(APIRefusal) -> String? {
         if isUnrestricted, offered.count != 1, let bridge = state.commonBridge { return bridge }

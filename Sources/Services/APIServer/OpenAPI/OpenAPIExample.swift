@@ -81,7 +81,8 @@ enum OpenAPIExample {
         "CreateVolume.group", "Template.cause", "Template.task", "CreateTemplate.fromPackage",
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
-        "PackageMember.unrecognised",
+        "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.obstacles",
+        "Template.notes", "CreateTemplate.size", "CreateTemplate.networks", "CreateTemplate.firmware", "CreateTemplate.os",
         "CreateVolume.restoreFrom", "CreateVolume.format", "CreateTemplate.format", "ChangeVolume.name", "ChangeVolume.group",
     ]
 
@@ -141,6 +142,8 @@ enum OpenAPIExample {
         "AdoptedObject.source": "running_pool/12_web01",
         "notes": "This virtual machine was public in Oracle VM, but is not public in this pool.",
         "Template.description": "Debian 12 with cloud-init", "PackageMember.name": "disk1.vmdk",
+        "Import.notes": "These devices are left out: \"Floppy drive 1\".", "formerNetwork": "VM Network", "size": "small",
+        "ImportSize.name": "small", "ImportedDisk.source": "disk1.vmdk", "ImportedInterface.mac": "00:50:56:8a:10:07",
         "Volume.uploadTo": "https://10.0.0.1:4443/v1/uploads/117",
         "phase": "waiting for the guest to shut down", "cause": "The guest was asked to stop.",
     ]

@@ -15,6 +15,7 @@ extension OpenAPIProblems {
         "createTemplate": PoolRefusal(.templateNameTaken, .templateExists(template: "debian12")),
         "deleteTemplate": PoolRefusal(
             .volumeInUse, .volumeBeingCopied(task: 12, kind: VolumeKind.templateDisk, volume: "debian12-template1")),
+        "importMachine": PoolRefusal(.machineNameTaken, .machineExists(vm: "web02")),
         "cloneMachine": PoolRefusal(.machineNameTaken, .machineExists(vm: "web02")),
     ]
 

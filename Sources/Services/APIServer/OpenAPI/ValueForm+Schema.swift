@@ -141,7 +141,7 @@ extension ValueForm {
         case .adoptedKind: words(of: AdoptedKindWord.self, example: .machine)
         case .adoptionStatus: words(of: AdoptionStatusWord.self, example: .adopted)
         case .imageFormat: words(of: PackageMember.Format.self, example: .qcow2)
-        case .packageType: text(words: TemplateHandlers.packageTypes.map(\.rawValue), example: "hvm")
+        case .packageType: text(words: ImportChoices.types.map(\.rawValue), example: "hvm")
         case .machineStatus: words(of: MachineStatus.self, example: .running)
         case .machineIntent: words(of: MachineIntent.self, example: .running)
         case .machineOperation: words(of: MachineOperation.self, example: .stop)

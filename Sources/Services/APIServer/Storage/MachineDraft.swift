@@ -58,16 +58,26 @@ struct MachineDraft: Sendable {
         }
     }
 
-    /// Adds a template's disk for each disk image of a package.
-    mutating func importDisks(of package: Volume, isRaw: Bool) throws(APIRefusal) {
-        let members = package.contents?.members ?? []
-        guard !members.isEmpty else { throw VolumeReading.withoutImages(package) }
-        let size = members.reduce(Mebibytes.zero) { $0 + $1.size }
-        for member in members {
-            try VolumeReading.check(member, isRaw: isRaw)
-            let origin = VolumeOrigin.imported(from: .numbered(package.id), member: member.name)
-            try attach(try add(.templateDisk, origin, in: try place(for: size)))
+    /// Makes the images of a package the disks and the CDs of the machine. The drives of a template stay empty.
+    ///
+    /// - Returns: the names of the new ISO files.
+    mutating func importDisks(
+        _ devices: [(disk: DiskConfiguration, member: PackageMember?)], of package: Volume, as kind: VolumeKind
+    ) throws(APIRefusal) -> [VolumeName] {
+        let size = devices.reduce(Mebibytes.zero) { $0 + ($1.member?.size ?? .zero) }
+        settings.disks = []
+        for device in devices {
+            var disk = device.disk
+            if let member = device.member {
+                let origin = VolumeOrigin.imported(from: .numbered(package.id), member: member.name)
+                let path = try add(member.isCD ? .iso : kind, origin, in: try place(for: size))
+                if !member.isCD || kind == .disk { disk.target = path }
+                // The CD of an appliance can have its passwords.
+                if member.isCD { volumes[volumes.count - 1].isPrivate = true }
+            }
+            settings.disks.append(disk)
         }
+        return volumes.filter(\.isImportedCD).map(\.name)
     }
 
     /// Removes the seed images of earlier versions. They have the name and the address of the original.
@@ -157,7 +167,7 @@ struct MachineDraft: Sendable {
         _ kind: VolumeKind, _ origin: VolumeOrigin, in place: RepositoryReference
     ) throws(APIRefusal) -> String {
         let repository = try state.repository(at: place)
-        let name = try names.next(kind == .templateDisk ? "template" : "disk", besides: volumes.map(\.name), state) {
+        let name = try names.next(kind == .templateDisk ? "template" : kind == .iso ? "cd" : "disk", besides: volumes.map(\.name), state) {
             repository.place.path(of: kind.file(named: $0, in: repository.place.kind))
         }
         volumes.append(VolumeDefinition(name: name, kind: kind, repository: .numbered(repository.id), origin: origin, group: group))

@@ -178,11 +178,11 @@ extension DomainSettings {
     /// empty.
     ///
     /// - Parameter bridge: the bridge of its interface. Nil if it has none.
-    static func hardware(named name: String, bridge: String?, interfaces: Int = 1) -> DomainSettings {
+    static func hardware(named name: String, bridge: String?) -> DomainSettings {
         var settings = DomainSettings(name: name)
         settings.domainType = .hardwareVirtualized
         settings.boot = "cd"
-        settings.interfaces = bridge.map { Array(repeating: InterfaceConfiguration(bridge: $0), count: interfaces) } ?? []
+        settings.interfaces = bridge.map { [InterfaceConfiguration(bridge: $0)] } ?? []
         settings.others = [
             ConfigurationSetting(key: "vnc", value: .number(1)), ConfigurationSetting(key: "serial", value: .text("pty")),
             // Without a tablet, the pointer of a VNC viewer is in another place than that of the guest.

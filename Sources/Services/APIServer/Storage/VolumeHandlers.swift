@@ -245,7 +245,7 @@ struct VolumeReading: Hashable, Sendable {
     }
 
     private static func member(_ name: String?, of package: Volume) throws(APIRefusal) -> PackageMember {
-        let members = package.contents?.members ?? []
+        let members = package.contents?.members.filter { !$0.isCD } ?? []
         if let found = members.first(where: { $0.name == name }) { return found }
         if name == nil, members.count == 1 { return members[0] }
         guard !members.isEmpty else { throw withoutImages(package) }

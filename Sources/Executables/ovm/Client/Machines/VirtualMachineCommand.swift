@@ -16,7 +16,7 @@ struct VirtualMachineCommand: AsyncParsableCommand {
             VirtualMachinePauseCommand.self, VirtualMachineUnpauseCommand.self, VirtualMachineSuspendCommand.self,
             VirtualMachineResumeCommand.self, VirtualMachineMigrateCommand.self, VirtualMachineDeleteCommand.self,
             VirtualMachineExplainCommand.self, VirtualMachineSetCommand.self, VirtualMachineEditCommand.self,
-            VirtualMachineRenameCommand.self, VirtualMachineExportCommand.self,
+            VirtualMachineRenameCommand.self, MachineImportCommand.self, VirtualMachineExportCommand.self,
             VirtualMachineLockCommand.self, VirtualMachineUnlockCommand.self, VirtualMachineDiskCommand.self,
             VirtualMachineDriveCommand.self, VirtualMachineInterfaceCommand.self, VirtualMachineFirewallCommand.self,
             VirtualMachineCloudInitCommand.self, VirtualMachineResetStatusCommand.self,

@@ -1,6 +1,8 @@
+import AgentPorts
 import APIClient
 import APIDocuments
 import ArgumentParser
+import DiskImages
 import PoolModel
 
 /// The arguments of all commands that bring a file into the pool's storage.
@@ -10,7 +12,7 @@ struct FileSourceArguments: ParsableArguments {
             "A file on this computer. If your account has the role `manager`, you can also enter an http or https URL.", valueName: "file"),
         completion: .file())
     var source: String
-    @Option(help: "The name in the pool (default: the file name without its extension).")
+    @Option(help: "The name in the pool (default: the file name without its extension; for a machine, its own name).")
     var name: String?
     @Option(
         help: ArgumentHelp("The repository (default: the one with the most free space, on shared storage if possible).", valueName: "name"),
@@ -74,8 +76,17 @@ struct FileTransfer {
         return try await client.volume(name)
     }
 
+    /// A descriptor is sent together with the disks that it names.
+    private func outgoingFile() throws(ClientError) -> OutgoingFile {
+        let loose: LooseFiles?
+        do { loose = kind == "package" ? try LooseFiles(at: source.source) : nil } catch { throw .badRequest(cause: error.message) }
+        guard let loose else { return try OutgoingFile(path: source.source) }
+        guard source.digest == nil else { throw .badRequest(cause: "--sha256 is for one file, and this import has several. Omit it.") }
+        return try OutgoingFile(archiving: loose.names, in: loose.folder) { TarHeader.bytes($0, length: $1) }
+    }
+
     private func upload(_ client: PoolClient) async throws -> VolumeDocument {
-        let file = try OutgoingFile(path: source.source)
+        let file = try outgoingFile()
         if kind == "iso", source.format == nil { try await file.requireCDImage() }
         let request = CreateVolumeRequest(
             name: name, kind: kind, repository: source.repository,

@@ -45,14 +45,11 @@ struct TemplateCommand: AsyncParsableCommand {
     }
 
     struct Import: AsyncParsableCommand {
-        /// The types of virtual machines that boot from any disk image.
-        enum Kind: String, ExpressibleByArgument, CaseIterable, Sendable { case hvm, pvh }
-
         static let configuration = CommandConfiguration(
             commandName: "import", abstract: "Make a template from an OVA file or a disk image.",
             discussion: """
-                The supported formats are OVA, qcow2, VMDK, VHD, VHDX and raw. For an OVA file, the template takes its memory size and \
-                virtual CPUs from the file. For the other formats, the template gets 1 GiB of memory and 1 virtual CPU.
+                The command reads the same files as `ovm vm import`, and names everything that it leaves out. A disk image (qcow2, VMDK, \
+                VHD, VHDX or raw) gives a template with 1 GiB of memory and 1 virtual CPU.
 
                 If the import is interrupted, run the same command again to resume it.
 
@@ -66,17 +63,18 @@ struct TemplateCommand: AsyncParsableCommand {
         @OptionGroup var source: FileSourceArguments
         @Option(help: ArgumentHelp("A description of the template.", valueName: "text"))
         var description: String?
-        @Option(help: "The virtualization type: hvm (emulated hardware) or pvh (needs a guest with Xen support).")
-        var type: Kind = .hvm
+        @OptionGroup var choices: ImportArguments
 
         func run() async throws {
             let name = source.name ?? StorageName.volume(for: source.source, without: StorageName.imageEndings)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let template = try await PackageImport(source: source).run(client) { package in
+                let template = try await PackageImport(source: source, isKeptAfterRefusal: true).run(client) { package in
                     var request = CreateTemplateRequest(
-                        name: name, description: description, fromPackage: package.name, domainType: type.rawValue,
+                        name: name, description: description, fromPackage: package.name, domainType: choices.type?.rawValue,
                         repository: source.repository, group: source.group)
                     request.format = source.format?.rawValue
+                    (request.size, request.networks) = (choices.size, choices.networks)
+                    (request.firmware, request.os) = (choices.hardware.firmware, choices.hardware.os)
                     return try await client.makeTemplate(request, isAwaited: true)
                 }
                 try console.confirm(template, TemplateText.sentence(of: template))
@@ -170,8 +168,11 @@ extension PoolClient {
     /// Creates a template, and waits for its disks.
     fileprivate func makeTemplate(_ request: CreateTemplateRequest, isAwaited: Bool) async throws -> TemplateDocument {
         let begun = try await createTemplate(request)
+        Console.warn(begun.notes ?? [])
         guard isAwaited, let task = begun.task else { return begun }
         _ = try await finish(task)
-        return try await template(begun.name)
+        var made = try await template(begun.name)
+        made.notes = begun.notes
+        return made
     }
 }

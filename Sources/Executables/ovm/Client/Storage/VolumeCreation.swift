@@ -95,19 +95,24 @@ struct PackageImport {
     let source: FileSourceArguments
     /// The name of the disk that is made of the file. The file itself cannot have it.
     var taken: String?
+    /// Whether another attempt is likely, for example with a mapping of networks. It then needs no second upload.
+    var isKeptAfterRefusal = false
 
     func run<Made>(_ client: PoolClient, _ make: (VolumeDocument) async throws -> Made) async throws -> Made {
         let package = try await upload(client)
-        let name = package.name
-        let advice =
-            "The uploaded file is kept in the pool as \"\(name)\", so that you can try again. To delete it, run `ovm disk rm \(name)`.\n"
-        return try await client.use(package: name, onKept: { Console.note(advice) }) { try await make(package) }
+        return try await client.use(
+            package: package.name, isKeptAfterRefusal: isKeptAfterRefusal && package.contents?.machine != nil,
+            onKept: { Console.note(Self.advice(about: package.name)) }, { try await make(package) })
+    }
+
+    static func advice(about name: String) -> String {
+        "The uploaded file is kept in the pool as \"\(name)\", so that you can try again. To delete it, run `ovm disk rm \(name)`.\n"
     }
 
     /// The names that are tried for the file. Another account may have uploaded a file with the same name.
     private static let names = 1...9
 
-    private func upload(_ client: PoolClient) async throws -> VolumeDocument {
+    func upload(_ client: PoolClient) async throws -> VolumeDocument {
         let given = StorageName.volume(for: source.source, without: [])
         let name = given == taken ? "\(given.prefix(90)).package" : given
         for number in Self.names {

@@ -1,0 +1,87 @@
+import APIClient
+import APIDocuments
+import ArgumentParser
+import PoolModel
+
+/// `ovm vm import`
+struct MachineImportCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import", abstract: "Import a virtual machine from VMware, XenServer, Oracle VM or VirtualBox.",
+        discussion: """
+            The file can be an OVA or XVA file, a template of Oracle VM (.tgz), or a disk image. It can also be an .ovf or .vmx file \
+            with its disks beside it, or the folder of such a file. gzip and Zstandard are decompressed.
+
+            The machine keeps its UUID. It keeps its MAC addresses if you are an administrator. It stays off until you start it. The \
+            command names everything that it leaves out.
+
+            A dry run uploads the file, because a server checks it. The file stays in the pool, so the import does not send it again. \
+            If an upload is interrupted, run the same command again to resume it.
+
+              ovm vm import erp.ova --dry-run
+              ovm vm import erp.ova --map-network "VM Network=shop"
+              ovm vm import datastore1/erp/ --name erp --os windows
+              ovm vm import router.ova --size medium
+            """)
+
+    @OptionGroup var options: ClientOptions
+    @OptionGroup var reason: ReasonOption
+    @OptionGroup var source: FileSourceArguments
+    @OptionGroup var choices: ImportArguments
+    @Flag(help: "Give the machine a new UUID and new MAC addresses, so that it can exist beside its original.")
+    var newIdentity = false
+    @Flag(help: "Only show the machine, and everything that would be left out.")
+    var dryRun = false
+
+    func validate() throws {
+        guard let name = source.name, VirtualMachineName(name) == nil else { return }
+        throw ValidationError("--name needs 1 to 80 characters (A-Z a-z 0-9 . _ -), and begins with a letter or a digit.")
+    }
+
+    func run() async throws {
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
+            let transfer = PackageImport(source: source, isKeptAfterRefusal: true)
+            guard !dryRun else {
+                let package = try await transfer.upload(client)
+                defer { Console.note(PackageImport.advice(about: package.name)) }
+                let machine = try await client.importMachine(request(package))
+                try console.show(machine) { ImportText.properties(of: machine) }
+                if console.answers.isForPeople { Console.warn(machine.notes) }
+                for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle)) }
+                guard machine.obstacles.isEmpty else { throw ExitCode(1) }
+                return
+            }
+            let machine = try await transfer.run(client) { package in
+                let begun = try await client.importMachine(request(package))
+                Console.warn(begun.notes)
+                if let task = begun.task { _ = try await client.finish(task) }
+                return begun
+            }
+            try console.confirm(machine, "\(machine.name) was imported. To start it, run `ovm vm start \(machine.name)`.")
+        }
+    }
+
+    private func request(_ package: VolumeDocument) -> ImportMachineRequest {
+        var request = ImportMachineRequest(package: package.name, name: source.name)
+        (request.size, request.networks, request.domainType) = (choices.size, choices.networks, choices.type?.rawValue)
+        (request.firmware, request.os) = (choices.hardware.firmware, choices.hardware.os)
+        (request.repository, request.group, request.format) = (source.repository, source.group, source.format?.rawValue)
+        (request.newIdentity, request.dryRun) = (newIdentity ? true : nil, dryRun ? true : nil)
+        return request
+    }
+}
+
+/// The choices of an import, for a machine and for a template.
+struct ImportArguments: ParsableArguments {
+    /// The types of virtual machines that boot from any disk image.
+    enum Kind: String, ExpressibleByArgument, CaseIterable, Sendable { case hvm, pvh }
+
+    @Option(help: ArgumentHelp("One of the sizes that an appliance offers (default: its own default).", valueName: "name"))
+    var size: String?
+    @OptionGroup var map: NetworkMapOption
+    @OptionGroup var hardware: GuestHardwareOptions
+    @Option(
+        help: "The virtualization type: hvm (emulated hardware) or pvh (needs a guest with Xen support). Default: from the file, or hvm.")
+    var type: Kind?
+
+    var networks: [NetworkMappingRequest]? { map.mappings.isEmpty ? nil : map.mappings }
+}

@@ -1,0 +1,152 @@
+extension API {
+    package static var importMachine: Endpoint<ImportMachineRequest, ImportDocument> {
+        Endpoint(
+            .post, "/v1/imports", "Creates a virtual machine from an uploaded package, or shows what it would be.",
+            """
+            The package is an OVA or XVA file, a template of Oracle VM, a disk image, or a tar archive of an .ovf or .vmx file with its \
+            disks. The machine keeps its UUID. It keeps its MAC addresses only for an administrator. `notes` names everything that is \
+            left out. `task` is the task that creates the disks. Delete the package when that task has ended.
+            """,
+            problems: [.notFound, .conflict, .badConfiguration])
+    }
+}
+
+package struct ImportMachineRequest: APIObject {
+    package var package: String
+    package var name: String?
+    package var size: String?
+    package var networks: [NetworkMappingRequest]?
+    package var firmware: String?
+    package var os: String?
+    package var domainType: String?
+    package var format: String?
+    package var repository: String?
+    package var group: String?
+    package var newIdentity: Bool?
+    package var dryRun: Bool?
+
+    package static let schema = SchemaNotes(
+        "ImportMachine", "A virtual machine from another hypervisor.",
+        [
+            Field("package", .volumeName, "The name of the uploaded package."),
+            Field("name", .newMachineName, "The name of the machine (default: made from its name in the package)."),
+            Field("size", "One of the sizes that an appliance offers (default: the default of the appliance)."),
+            Field("networks", count: 0...64, "The network of the pool for each network of the package."),
+            Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),
+            Field("os", .guestSystem, "The operating system (default: from the package)."),
+            Field("domainType", .packageType, "The type of the machine (default: from the package, or else `hvm`)."),
+            Field("format", .words(["raw"]), "`raw` accepts any raw data in the package."),
+            Field("repository", .repositoryName, "The name of the repository for the disks (default: the one with the most free space)."),
+            Field("group", .groupName, "The name of the group that shares the machine (default: the only group of the caller)."),
+            Field("newIdentity", "Whether the machine gets a new UUID and new MAC addresses, so that it can exist beside its original."),
+            Field("dryRun", "Whether to report only, and change nothing."),
+        ])
+
+    package init(package: String, name: String? = nil) {
+        self.package = package
+        self.name = name
+    }
+}
+
+package struct ImportDocument: APIObject {
+    package var name: String
+    package var uuid: String?
+    package var description = ""
+    package var domainType = ""
+    package var memoryMiB = 0
+    package var virtualCPUs = 0
+    package var firmware: String?
+    package var os: String?
+    package var disks: [ImportedDiskDocument] = []
+    package var interfaces: [ImportedInterfaceDocument] = []
+    package var size: String?
+    package var sizes: [ImportSizeDocument] = []
+    package var notes: [String] = []
+    package var obstacles: [String] = []
+    package var task: UInt64?
+
+    package static let schema = SchemaNotes(
+        "Import", "The virtual machine that an import makes, and everything that it leaves out.",
+        [
+            Field("name", .machineName, "The name of the machine."),
+            Field("uuid", .uuid, "The UUID that it keeps; absent if it gets a new one."),
+            Field("description", "A text for people."),
+            Field("domainType", .domainType, "The type of the domain."),
+            Field("memoryMiB", "The memory."),
+            Field("virtualCPUs", "The number of virtual CPUs."),
+            Field("firmware", .firmware, "The firmware; absent for a machine without emulated hardware."),
+            Field("os", .guestSystem, "The operating system; absent if it is unknown."),
+            Field("disks", "The disks and CD drives."),
+            Field("interfaces", "The network interfaces."),
+            Field("size", "The chosen size; absent if the package offers no choice."),
+            Field("sizes", "The sizes that the package offers, with the default first."),
+            Field("notes", "Sentences about everything that is left out or changed."),
+            Field("obstacles", "Sentences about the reasons why the import would be refused. Only a dry run has any."),
+            Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
+        ])
+
+    package init(name: String) { self.name = name }
+}
+
+package struct ImportedDiskDocument: APIObject {
+    package var device: String
+    package var source: String?
+    package var sizeMiB: Int
+    package var isCDROM: Bool
+
+    package static let schema = SchemaNotes(
+        "ImportedDisk", "A disk or a CD drive of an imported machine.",
+        [
+            Field("device", .virtualDevice, "The device in the guest."),
+            Field("source", "The name of its image in the package; absent for an empty disk or drive."),
+            Field("sizeMiB", "The size; 0 for an empty drive."),
+            Field("isCDROM", "Whether it is a CD drive."),
+        ])
+
+    package init(device: String, source: String?, sizeMiB: Int, isCDROM: Bool) {
+        self.device = device
+        self.source = source
+        self.sizeMiB = sizeMiB
+        self.isCDROM = isCDROM
+    }
+}
+
+package struct ImportedInterfaceDocument: APIObject {
+    package var formerNetwork: String
+    package var network: String?
+    package var mac: String?
+
+    package static let schema = SchemaNotes(
+        "ImportedInterface", "A network interface of an imported machine.",
+        [
+            Field("formerNetwork", "The name of its network in the package; `unnamed` if the package has none. A mapping uses this name."),
+            Field("network", .networkName, "The network of the pool; absent if it still needs a mapping."),
+            Field("mac", "The MAC address that it keeps; absent if it gets a new one."),
+        ])
+
+    package init(formerNetwork: String, network: String?, mac: String?) {
+        self.formerNetwork = formerNetwork
+        self.network = network
+        self.mac = mac
+    }
+}
+
+package struct ImportSizeDocument: APIObject {
+    package var name: String
+    package var memoryMiB: Int
+    package var virtualCPUs: Int
+
+    package static let schema = SchemaNotes(
+        "ImportSize", "One size of an appliance (in OVF, a deployment option).",
+        [
+            Field("name", "The identifier of the size."),
+            Field("memoryMiB", "The memory."),
+            Field("virtualCPUs", "The number of virtual CPUs."),
+        ])
+
+    package init(name: String, memoryMiB: Int, virtualCPUs: Int) {
+        self.name = name
+        self.memoryMiB = memoryMiB
+        self.virtualCPUs = virtualCPUs
+    }
+}

@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""descriptors.py PROGRAM FOLDER: imports each .ovf and .vmx file of a folder in a dry run, and compares the result with a second reading.
+
+The folder has the descriptors of other projects, such as govmomi, virt-v2v and cot. They come without disks, so this script makes empty ones.
+It prints each refusal, because only a person can judge whether the reason is true. The exit status is 1 if an import is wrong.
+"""
+import collections
+import gzip
+import io
+import json
+import math
+import pathlib
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+import urllib.parse
+from xml.etree import ElementTree
+
+MIB = 1 << 20
+CD = bytes(0x8001) + b"CD001" + bytes(2042)
+
+
+def local(name):
+    return name.split("}")[-1]
+
+
+def attribute(element, name, default=None):
+    return next((value for key, value in element.attrib.items() if local(key) == name), default)
+
+
+def named(root, name):
+    return [e for e in root.iter() if local(e.tag) == name or attribute(e, "type", "").endswith(f":{name}_Type")]
+
+
+def in_bytes(number, unit):
+    text = unit.lower().replace(" ", "").replace("^", "**").replace("megabytes", str(MIB)).replace("byte", "1")
+    return int(number) * math.prod(pow(*map(int, (f + "**1").split("**")[:2])) for f in re.split(r"(?<!\*)\*(?!\*)", text))
+
+
+def read_ovf(data):
+    """Returns the files of the package with their sizes, and the machine in its default size."""
+    root = ElementTree.fromstring(data)
+    options = [o for section in named(root, "DeploymentOptionSection") for o in named(section, "Configuration")]
+    size = next((attribute(o, "id") for o in [o for o in options if attribute(o, "default") == "true"] + options), None)
+
+    def applies(element):
+        return size in attribute(element, "configuration").split() if attribute(element, "configuration") else True
+
+    def capacity(disk):
+        text = attribute(disk, "capacity", "")
+        for found in named(root, "Property"):
+            if text == "${%s}" % attribute(found, "key"):
+                text = attribute(([found] + [v for v in named(found, "Value") if applies(v)])[-1], "value", "")
+        try:
+            return max(1, math.ceil(in_bytes(text, attribute(disk, "capacityAllocationUnits", "byte")) / MIB))
+        except ValueError:
+            return 1
+
+    disks = {attribute(d, "diskId"): d for d in named(root, "Disk")}
+    sizes = {attribute(d, "fileRef"): capacity(d) for d in disks.values()}
+    files = {attribute(f, "href", ""): sizes.get(attribute(f, "id")) for f in named(root, "File")}
+    hardware = named(root, "VirtualHardwareSection")[:1]
+    items = {}
+    for place, element in enumerate(e for section in hardware for e in section if local(e.tag).endswith("Item")):
+        fields = {local(field.tag).lower(): (field.text or "").strip() for field in element}
+        if applies(element) and attribute(element, "bound", "normal") == "normal":
+            key = (fields.get("instanceid", place) if size else place, fields.get("resourcetype"))
+            items.setdefault(key, {}).update(fields)
+
+    def of(*kinds):
+        return [fields for fields in items.values() if fields.get("resourcetype") in kinds]
+
+    def amount(fields):
+        return math.ceil(in_bytes(fields["virtualquantity"], fields.get("virtualquantityunits", fields.get("allocationunits", "byte"))) / MIB)
+
+    used = list(dict.fromkeys(d["hostresource"].split("/")[-1] for d in of("17", "31") if d.get("hostresource")))
+    empty = [amount(d) for d in of("17", "31") if not d.get("hostresource") and d.get("virtualquantity")]
+    settings = {attribute(e, "key"): attribute(e, "value") for section in hardware for e in reversed(section)}
+    return files, lambda: {
+        "memoryMiB": next((amount({"allocationunits": "megabytes"} | m) for m in reversed(of("4")) if "virtualquantity" in m), 0) or 1024,
+        "virtualCPUs": next((int(c["virtualquantity"]) for c in reversed(of("3")) if "virtualquantity" in c), 0) or 1,
+        "disks": sorted([capacity(disks[name]) for name in (used if of("17", "31") else disks)] + empty),
+        "media": sum("/file/" in c.get("hostresource", "") for c in of("15", "16")),
+        "networks": [n.get("connection") or "unnamed" for n in of("10")],
+        "macs": [n["address"].lower() for n in of("10") if n.get("address")] or None,
+        "firmware": "uefi" if settings.get("firmware") == "efi" else "bios",
+        "uuid": settings.get("uuid"),
+    }
+
+
+def read_vmx(data):
+    values = {key.lower(): value for key, value in re.findall(r'([\w.:]+) = "(.*?)"', data.decode())}
+    present = sorted(key[:-8] for key, value in values.items() if key.endswith(".present") and value == "TRUE")
+    disks = [values[f"{d}.filename"] for d in present if values.get(f"{d}.filename", "").endswith(".vmdk")]
+    cards = [d for d in present if d.startswith("ethernet")]
+    digits = re.sub("[ -]", "", values.get("uuid.bios", ""))
+    return {name: 8 for name in disks}, lambda: {
+        "memoryMiB": int(values["memsize"]), "virtualCPUs": int(values.get("numvcpus", 1)), "disks": [8] * len(disks), "media": 0,
+        "networks": [values.get(f"{c}.networkname") for c in cards] if all(f"{c}.networkname" in values for c in cards) else None,
+        "macs": [values[key].lower() for c in cards for key in (f"{c}.generatedaddress", f"{c}.address") if key in values] or None,
+        "firmware": "uefi" if values.get("firmware") == "efi" else "bios",
+        "uuid": "-".join(re.match("(.{8})(.{4})(.{4})(.{4})(.*)", digits).groups()) if digits else None,
+    }
+
+
+def pack(descriptor, files, folder):
+    with tarfile.open(folder / "machine.ova", "w") as archive:
+        contents = {f"machine{descriptor.suffix}": descriptor.read_bytes()}
+        for reference, size in files.items():
+            image = folder / f"{size}.qcow2"
+            if size and not image.exists():
+                subprocess.run(["qemu-img", "create", "-qf", "qcow2", image, f"{min(size, 1 << 29)}M"], check=True)
+            content = image.read_bytes() if size else CD
+            name = urllib.parse.unquote(reference)
+            contents[name.split("/")[-1] if re.match(r"\.\.|/|\w+:", name) else name] = gzip.compress(content) if name.endswith(".gz") else content
+        for name, content in contents.items():
+            entry = tarfile.TarInfo(name or "nameless")
+            entry.size = len(content)
+            archive.addfile(entry, io.BytesIO(content))
+
+
+def judge(descriptor, folder, ovm):
+    try:
+        files, expected = (read_vmx if descriptor.suffix == ".vmx" else read_ovf)(descriptor.read_bytes())
+    except ElementTree.ParseError:
+        files, expected = {}, lambda: {"XML": "broken"}
+    pack(descriptor, files, folder)
+    result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "-o", "json")
+    ovm("disk", "rm", "machine.ova")
+    if '"interfaces"' not in result.stdout:
+        return "refused", result.stderr.strip().splitlines()[0]
+    machine = json.loads(result.stdout)
+    found = machine | {
+        "disks": sorted(d["sizeMiB"] for d in machine["disks"] if not d["isCDROM"]),
+        "media": sum(d["isCDROM"] and "source" in d for d in machine["disks"]),
+        "networks": [i["formerNetwork"] for i in machine["interfaces"]],
+        "macs": [i["mac"] for i in machine["interfaces"] if "mac" in i],
+    }
+    try:
+        differences = {key: (value, found.get(key)) for key, value in expected().items() if value is not None and value != found.get(key)}
+    except (KeyError, ValueError) as error:
+        differences = {"the second reading fails": error}
+    return ("wrong", f"{differences} {machine['notes']}") if differences else ("right", "")
+
+
+def main(program, descriptors):
+    counts = collections.Counter()
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+
+        def ovm(*words):
+            return subprocess.run([program, *words, "--pool", folder / "pool/pool.json"], capture_output=True, text=True)
+
+        demo = [program, "pool", "demo", "--dir", folder / "pool"]
+        subprocess.run(demo + ["--servers", "1", "--detach"], check=True, capture_output=True)
+        try:
+            for descriptor in sorted(p for p in pathlib.Path(descriptors).rglob("*") if p.suffix in (".ovf", ".vmx")):
+                verdict, reason = judge(descriptor, folder, ovm)
+                counts[verdict] += 1
+                if reason:
+                    print(verdict, descriptor.name, reason, sep="\t", flush=True)
+        finally:
+            subprocess.run(demo + ["--stop"], capture_output=True)
+    print(dict(counts))
+    return 1 if counts["wrong"] or not counts["right"] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) == 3 else __doc__)
