@@ -54,6 +54,59 @@ struct TemplateTests {
         expectRefused(pool.scene.apply(.template(try Self.reference("none"), .delete)), .templateNotFound)
     }
 
+    private func change(
+        _ template: Template, name: String = "debian", hostSettings: [HostSetting] = [],
+        _ edit: (inout MachineRequirements) -> Void = { _ in }
+    ) throws -> PoolCommand {
+        var requirements = template.requirements
+        edit(&requirements)
+        let configuration = ConfigurationChange(
+            basis: template.changedAt.number, configuration: "# new", requirements: requirements, keepsDomain: false,
+            hostSettings: hostSettings)
+        let change = TemplateChange(name: try #require(TemplateName(name)), description: "new", configuration: configuration)
+        return .template(.numbered(template.id), .change(change))
+    }
+
+    @Test("a change gives a template new values and keeps its disks, and a second change of the same version is refused")
+    func changes() throws {
+        var pool = try StorageScene()
+        let template = try template(in: &pool)
+
+        let first = pool.scene.apply(try change(template, name: "bookworm") { $0.memory = Mebibytes(64) })
+        let second = pool.scene.apply(try change(template))
+
+        let changed = try #require(pool.scene.state.template(try Self.reference("bookworm")))
+        #expect(first == .done(.none) && pool.scene.state.inconsistency == nil)
+        #expect(changed.description == "new" && changed.configuration == "# new" && changed.requirements.memory == Mebibytes(64))
+        #expect(changed.id == template.id && changed.volumes == template.volumes)
+        expectRefused(second, .changedMeanwhile)
+    }
+
+    @Test("a change cannot take the name of another template, or other disks")
+    func checksChanges() throws {
+        var pool = try StorageScene()
+        let template = try template(in: &pool)
+        let copy = VolumeOrigin.copy(of: try StorageScene.reference("data"), size: nil)
+        _ = try pool.scene.task(pool.scene.apply(.createTemplate(try Self.definition("other", [copy]))))
+
+        expectRefused(pool.scene.apply(try change(template, name: "other")), .templateNameTaken)
+        expectRefused(pool.scene.apply(try change(template) { $0.disks = [MachineDisk("/dev/sda", .write)] }), .changedMeanwhile)
+    }
+
+    @Test("users change their own templates until these are approved, and add no settings that reach the server")
+    func limitsChanges() throws {
+        let groups = try TwoGroups()
+        var pool = try StorageScene(in: groups.scene)
+        let id = try template(in: &pool, by: groups.sara).id
+        func present(_ pool: StorageScene) throws -> Template { try #require(pool.scene.state.template(.numbered(id))) }
+
+        expectRefused(pool.scene.apply(try change(try present(pool)), by: groups.leo), .templateNotFound)
+        #expect(pool.scene.apply(try change(try present(pool), hostSettings: [.key("pci")]), by: groups.sara) != .done(.none))
+        #expect(pool.scene.apply(try change(try present(pool)), by: groups.sara) == .done(.none))
+        #expect(pool.scene.apply(.template(.numbered(id), .approve(true))) == .done(.none))
+        expectRefused(pool.scene.apply(try change(try present(pool), name: "mine"), by: groups.sara), .notAllowed)
+    }
+
     @Test("other users see a template, and clone its disk, only after a manager has approved it")
     func approves() throws {
         let groups = try TwoGroups()

@@ -86,6 +86,8 @@ class ImaginedPool:
                 return found | {"configuration": "", "configurationVersion": "1"}
             case ["vms", name, "tags"]:
                 return {"machine": name, "tags": []}
+            case ["templates", name]:
+                return next((document for document in self.lists["templates"] if document["name"] == name), {})
             case ["networks"]:
                 return {"networks": []}
             case ["accounts", _, "ssh-keys"]:

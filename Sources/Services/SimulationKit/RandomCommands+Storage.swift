@@ -34,9 +34,18 @@ extension RandomCommands {
         }
     }
 
-    /// Deletes the template if there is one. Otherwise it makes a template with two disks.
+    /// Changes or deletes the template if there is one. Otherwise it makes a template with two disks.
     private mutating func templateCommand(copying volume: Volume?, in repository: Repository) -> PoolCommand? {
-        if let template = state.templates.keys.min() { return .template(.numbered(template), .delete) }
+        if let template = state.templates.values.min(by: { $0.id < $1.id }) {
+            guard random.below(2) == 0 else { return .template(.numbered(template.id), .delete) }
+            var requirements = Self.definition("template", memory: Mebibytes(512 * (1 + random.below(4))), &random).requirements
+            requirements.disks = template.requirements.disks
+            let configuration = ConfigurationChange(
+                basis: template.changedAt.number, configuration: "# changed", requirements: requirements, keepsDomain: false,
+                hostSettings: [])
+            let change = TemplateChange(name: template.name, description: "changed", configuration: configuration)
+            return .template(.numbered(template.id), .change(change))
+        }
         guard let volume, let name = TemplateName("template") else { return nil }
         let disks = (0..<2).map { number in
             Self.volume("template\(number)", .copy(of: .numbered(volume.id), size: nil), in: repository, .templateDisk)

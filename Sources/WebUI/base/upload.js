@@ -15,12 +15,13 @@ async function refusal(answer) {
 
 /**
  * Creates a volume from a file. `report` gets the share that has arrived, 0 to 1. After a failure, nothing of it stays.
- * @param {File} file @param {API.CreateVolume} fields @param {(share: number) => void} report @param {AbortSignal} [signal]
+ * @param {Blob} file @param {API.CreateVolume} fields @param {(share: number) => void} report @param {AbortSignal} [signal]
  */
 export async function upload(file, fields, report, signal) {
   const volume = await request("POST", "/volumes", { body: { ...fields, upload: { bytes: file.size } } });
   try {
     await send(file, volume, report, signal);
+    return volume;
   } catch (error) {
     // Without a connection, people can still delete the volume later.
     await request("DELETE", `/tasks/${part(volume.task)}`).catch(() => {});
@@ -28,7 +29,7 @@ export async function upload(file, fields, report, signal) {
   }
 }
 
-/** @param {File} file @param {API.Volume} volume @param {(share: number) => void} report @param {AbortSignal} [signal] */
+/** @param {Blob} file @param {API.Volume} volume @param {(share: number) => void} report @param {AbortSignal} [signal] */
 async function send(file, volume, report, signal) {
   if (!volume.uploadTo)
     throw new Problem({

@@ -5,6 +5,7 @@ import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
 import { Check, Field, FormDialog, SizeField } from "../components/dialog.js";
+import { FIRMWARES, HardwareFields, SYSTEMS, hardwareWish } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 
 /**
@@ -59,6 +60,34 @@ function SizeDialog({ machine, onClose }) {
           help="The guest ends programs if its memory is full."
         />
       `}
+    <//>
+  `;
+}
+
+/** @param {{ machine: API.Machine, onClose: () => void }} props */
+function HardwareDialog({ machine, onClose }) {
+  const [chosen, setChosen] = useState({});
+  const body = hardwareWish(chosen, machine);
+  return html`
+    <${FormDialog}
+      title="Operating system and firmware"
+      action="Change"
+      isDisabled=${!body.firmware && !body.os}
+      onClose=${onClose}
+      onSubmit=${() => request("PATCH", `/vms/${part(machine.name)}`, { body })}>
+      <${HardwareFields} chosen=${chosen} former=${machine} change=${(some) => setChosen({ ...chosen, ...some })} />
+    <//>
+  `;
+}
+
+/** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
+function Hardware({ machine, detail, canAct }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const canEdit = canAct && machine.status === "PoweredOff" && machine.operations.includes("change-devices");
+  return html`
+    <${Card} title="Hardware" actions=${canEdit && html`<${Button} kind="small" onClick=${() => setIsOpen(true)}>Choose<//>`}>
+      <${Facts} facts=${[["Operating system", SYSTEMS[detail.os] ?? "Not specified"], ["Firmware", FIRMWARES[detail.firmware]]]} />
+      ${isOpen && html`<${HardwareDialog} machine=${detail} onClose=${() => setIsOpen(false)} />`}
     <//>
   `;
 }
@@ -164,25 +193,28 @@ export function Configuration({ machine, detail, canAct }) {
   return html`
     <div class="columns wide-first">
       <${Text} machine=${machine} detail=${detail} canAct=${canAct} />
-      <${Card}
-        title="Size"
-        actions=${
-          canAct && machine.operations.includes("resize") && html`
-            <${Button} kind="small" onClick=${() => setIsSizing(true)}>
-              Change
-            <//>
-          `
-        }>
-        <${Facts}
-          facts=${[
-            ["Memory", size(requirements.memoryMiB)],
-            ["At most", size(requirements.maximumMemoryMiB)],
-            ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
-            ["After a crash", CRASH_ACTIONS[requirements.onCrash] ?? requirements.onCrash],
-            ["UUID", html`<code>${machine.uuid}</code>`],
-          ]}
-        />
-      <//>
+      <div>
+        <${Card}
+          title="Size"
+          actions=${
+            canAct && machine.operations.includes("resize") && html`
+              <${Button} kind="small" onClick=${() => setIsSizing(true)}>
+                Change
+              <//>
+            `
+          }>
+          <${Facts}
+            facts=${[
+              ["Memory", size(requirements.memoryMiB)],
+              ["At most", size(requirements.maximumMemoryMiB)],
+              ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
+              ["After a crash", CRASH_ACTIONS[requirements.onCrash] ?? requirements.onCrash],
+              ["UUID", html`<code>${machine.uuid}</code>`],
+            ]}
+          />
+        <//>
+        ${detail?.firmware && html`<${Hardware} machine=${machine} detail=${detail} canAct=${canAct} />`}
+      </div>
     </div>
     ${isSizing && html`<${SizeDialog} machine=${machine} onClose=${() => setIsSizing(false)} />`}
   `;

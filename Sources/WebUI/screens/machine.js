@@ -13,6 +13,7 @@ import { Check, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { ExportDialog, Exports } from "../components/export-parts.js";
 import { CreationNotes } from "../components/guest-fields.js";
+import { FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
@@ -133,6 +134,8 @@ function StatusCard({ machine, detail, view, canAct }) {
           ["Memory", size(machine.requirements.memoryMiB)],
           ["Virtual CPUs", machine.requirements.virtualCPUs],
           ["Type", machine.requirements.domainType.toUpperCase()],
+          ["Operating system", SYSTEMS[detail?.os]],
+          ["Firmware", FIRMWARES[detail?.firmware]],
           ["Protection", view.pool?.highAvailability?.status === "on" && machine.server ? protectionNote(machine) : undefined],
           ["Owner", machine.owner],
           ["Group", machine.group],

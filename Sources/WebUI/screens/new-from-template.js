@@ -1,20 +1,22 @@
 // A machine from a template: the pool copies the disks and sets up the guest.
 import { html, useState } from "../base/preact.js";
-import { part, request } from "../base/api.js";
+import { get, part, request } from "../base/api.js";
 import { useDraft } from "../base/draft.js";
 import { arrival } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { size } from "../base/words.js";
-import { Card, Empty, ProblemBox } from "../components/basics.js";
+import { Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { CloudInitFields, NO_NETWORK, NetworkFields, guestWish, keepNotes } from "../components/guest-fields.js";
+import { HardwareFields, hardwareWish } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { ProtectionField, protectionWish } from "../components/protection.js";
 
-/** @typedef {Pick<API.Template, "name" | "memoryMiB" | "virtualCPUs" | "disks"> & { description?: string, isISO?: boolean }} Origin */
+/** @typedef {Pick<API.Template, "name" | "memoryMiB" | "virtualCPUs" | "disks"> & Partial<API.Template> & { isISO?: boolean }} Origin */
 /**
  * @typedef {{ [Name in "chosen" | "name" | "cpus" | "protect"]?: string }
- *   & { memory?: number, disk?: number, start?: boolean } & import("../components/guest-fields.js").Guest} Draft
+ *   & { memory?: number, disk?: number, start?: boolean } & import("../components/guest-fields.js").Guest
+ *   & import("../components/hardware-fields.js").Hardware} Draft
  */
 
 /**
@@ -34,6 +36,7 @@ function describe(form, template, guest) {
     ...protectionWish(form.get("protect")),
     ...(template.isISO ? { cd: template.name } : { template: template.name }),
     ...(disk && { disks: [{ sizeMiB: disk }] }),
+    ...hardwareWish(guest),
     ...guestWish(guest),
     networks: guest.network ? [guest.network].filter((name) => name !== NO_NETWORK) : undefined,
     noCloudInit: guest.hasCloudInit ? undefined : true,
@@ -42,9 +45,9 @@ function describe(form, template, guest) {
 
 /**
  * `keep(fields)` remembers what people type.
- * @param {{ template: Origin, draft: Draft, keep: (fields: Draft) => void }} props
+ * @param {{ template: Origin, detail?: API.Template, draft: Draft, keep: (fields: Draft) => void }} props
  */
-function Fields({ template, draft, keep }) {
+function Fields({ template, detail, draft, keep }) {
   const diskSize = template.disks[0]?.sizeMiB ?? 0;
   return html`
     <div
@@ -72,6 +75,14 @@ function Fields({ template, draft, keep }) {
         placeholder=${template.isISO ? undefined : size(diskSize)}
         required=${template.isISO}
       />
+      ${(template.isISO || template.domainType === "hvm") && html`
+        <${HardwareFields}
+          chosen=${draft}
+          former=${template.isISO ? { firmware: "bios" } : detail}
+          standard=${template.isISO ? undefined : "As in the template"}
+          change=${keep}
+        />
+      `}
       <${NetworkFields} guest=${draft} change=${keep} standard=${template.isISO ? "The pool chooses" : "As in the template"} />
       <${CloudInitFields} guest=${draft} change=${keep} />
       <${ProtectionField} value=${draft.protect ?? "auto"} />
@@ -87,7 +98,7 @@ export function TemplateForm({ view }) {
   const isos = view
     .list("volumes")
     .filter((volume) => volume.kind === "iso" && volume.status === "ready")
-    .map((volume) => ({ ...volume, isISO: true, memoryMiB: 2048, virtualCPUs: 2, disks: [] }));
+    .map((volume) => ({ name: volume.name, isISO: true, memoryMiB: 2048, virtualCPUs: 2, disks: [] }));
   const [draft, change, forget] = useDraft("machine from a template", /** @type {Draft} */ ({}), ["userData"]);
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
@@ -96,12 +107,15 @@ export function TemplateForm({ view }) {
   // A filled form never passes to another template by itself.
   const chosen = readRoute().query.get("template") || draft.chosen;
   const template = chosen ? all.find((candidate) => candidate.name === chosen) : all[0];
-  // Another template has its own sizes. An installer on an ISO file seldom has cloud-init.
+  // The stream has neither the firmware nor the operating system.
+  const { value } = useReading(async (signal) => template?.id && get(`/templates/${part(template.name)}`, { consistency: "stale" }, signal), template?.id);
+  const detail = value && value.id === template?.id ? value : undefined;
+  // Another template has its own sizes. An installer on an ISO file seldom has cloud-init, and neither has Windows.
   /** @type {Draft} */
-  const sizes = { memory: undefined, cpus: undefined, disk: undefined, hasCloudInit: undefined };
+  const sizes = { memory: undefined, cpus: undefined, disk: undefined, hasCloudInit: undefined, firmware: undefined, os: undefined };
   const other = draft.chosen === template?.name ? {} : sizes;
   const shown = { ...draft, ...other };
-  shown.hasCloudInit ??= !template?.isISO;
+  shown.hasCloudInit ??= !template?.isISO && (shown.os || detail?.os) !== "windows";
   const keep = (/** @type {Draft} */ fields) => change({ ...other, chosen: template.name, ...fields });
   const choose = (/** @type {string} */ name) => {
     if (name === template?.name) return;
@@ -149,7 +163,7 @@ export function TemplateForm({ view }) {
       <//>
       <${Card} title="The machine">
         ${template ? html`
-          <${Fields} key=${template.name} template=${template} draft=${shown} keep=${keep} />
+          <${Fields} key=${template.name} template=${template} detail=${detail} draft=${shown} keep=${keep} />
         ` : html`
           <p class="note">${chosen} is gone. Choose what the machine is made from.</p>
         `}

@@ -10,13 +10,15 @@ import { size, withRemedy } from "../base/words.js";
 import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { CloudInitFields, NO_NETWORK, NetworkFields, guestWish, keepNotes } from "../components/guest-fields.js";
+import { HardwareFields, hardwareWish } from "../components/hardware-fields.js";
 import { PlacementPicture } from "../components/picture.js";
 import { ProtectionField, protectionWish } from "../components/protection.js";
+import { ImportForm } from "./new-from-package.js";
 import { TemplateForm } from "./new-from-template.js";
 
 /**
  * @typedef {{ name: string, memory: number, cpus: number, type: string, disk: string, cd: string }
- *   & import("../components/guest-fields.js").Guest} Values
+ *   & import("../components/guest-fields.js").Guest & import("../components/hardware-fields.js").Hardware} Values
  */
 
 /** @type {Values & { isStarting: boolean, text?: string, protect?: string }} */
@@ -79,6 +81,7 @@ function Fields({ values, change }) {
       <${Field} label="Virtual CPUs" type="number" min="1" value=${values.cpus} onInput=${set("cpus")} />
     </div>
     <${Field} label="Type" value=${values.type} options=${TYPES} onChange=${set("type")} />
+    ${values.type === "hvm" && html`<${HardwareFields} chosen=${values} former=${{ firmware: "bios" }} change=${change} />`}
     <${Field}
       label="Disk"
       value=${values.disk}
@@ -120,7 +123,8 @@ function ConfigForm({ way, view }) {
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setState({ isBusy: true });
-    const body = { configuration, ...protectionWish(protect), ...guestWish(guest) };
+    const hardware = way !== "config" && values.type === "hvm" ? hardwareWish(values) : {};
+    const body = { configuration, ...hardware, ...protectionWish(protect), ...guestWish(guest) };
     await create(body, isStarting, forget).catch((refusal) => setState({ problem: refusal }));
   };
   return html`
@@ -186,6 +190,7 @@ export function NewMachineScreen() {
     ...(features.includes("storage") ? [["template", "From a template or CD"]] : []),
     ["form", "By hand"],
     ["config", "From a vm.cfg"],
+    ...(features.includes("storage") ? [["import", "Import"]] : []),
   ];
   const way = readRoute().query.get("from") ?? ways[0][0];
   return html`
@@ -200,6 +205,6 @@ export function NewMachineScreen() {
         </button>
       `)}
     </div>
-    ${way === "template" ? html`<${TemplateForm} view=${view} />` : html`<${ConfigForm} way=${way} view=${view} />`}
+    <${way === "template" ? TemplateForm : way === "import" ? ImportForm : ConfigForm} way=${way} view=${view} />
   `;
 }

@@ -1,33 +1,33 @@
 // Repositories, disks, ISO files and templates.
 import { html, useState } from "../base/preact.js";
-import { part, request } from "../base/api.js";
+import { Problem, get, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { upload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
-import { Button, Card, Empty, Heading, IconButton, ProblemBox, Progress, Tabs } from "../components/basics.js";
+import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
+import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
 import { Icon, Status } from "../components/icon.js";
+import { Notes } from "../components/network-parts.js";
+import { TemplateSettingsDialog } from "../components/template-form.js";
 import { LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
 
-/** @param {string} file */
-const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");
-
 const UPLOADS = {
   iso: ["Upload an ISO file", ".iso"],
-  package: ["Upload a disk image", ".qcow2, .vmdk, .vhd, .img or .ova"],
+  package: ["Upload a disk image", PACKAGE_FILES],
 };
 
 /** @param {{ kind: "iso" | "package", mayFetch: boolean, onClose: () => void }} props */
 function UploadDialog({ kind, mayFetch, onClose }) {
   const [share, setShare] = useState(/** @type {number} */ (null));
   const [name, setName] = useState("");
-  const [chosen, setChosen] = useState(/** @type {File} */ (null));
+  const [files, setFiles] = useState(/** @type {File[]} */ ([]));
   return html`
     <${FormDialog}
       title=${UPLOADS[kind][0]}
@@ -37,23 +37,19 @@ function UploadDialog({ kind, mayFetch, onClose }) {
         /** @type {API.CreateVolume} */
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
         if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
+        if (!files.length) throw new Problem({ title: "No file is chosen", detail: "Choose a file first." });
         setShare(0);
-        return upload(form.get("file"), fields, setShare).finally(() => setShare(null));
+        return upload(joined(files), fields, setShare).finally(() => setShare(null));
       }}>
-      <label class="drop">
-        <${Icon} name="upload" size=${28} />
-        <b>${chosen ? `${chosen.name}, ${size(Math.ceil(chosen.size / 1048576))}` : "Choose a file"}</b>
-        <span>${UPLOADS[kind][1]}</span>
-        <input
-          type="file"
-          name="file"
-          class="hidden"
-          onChange=${({ target }) => {
-            setChosen(target.files[0]);
-            setName(plainName(target.files[0]?.name ?? ""));
-          }}
-        />
-      </label>
+      <${FileChoice}
+        files=${files}
+        kinds=${UPLOADS[kind][1]}
+        isMultiple=${kind === "package"}
+        onChoice=${(/** @type {File[]} */ chosen) => {
+          setFiles(chosen);
+          setName(plainName(chosen[0]?.name ?? ""));
+        }}
+      />
       ${mayFetch && html`
         <${Field}
           label="Or an address from which a server fetches it"
@@ -65,12 +61,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       `}
       <${Field} label="Name" name="name" value=${name} onInput=${(event) => setName(event.target.value)} required />
       ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
-      ${share !== null && html`
-        <${Progress} permille=${share * 1000} label="Upload" />
-        <p class="note" role="status">
-          ${percent(share)} sent. Keep this page open.
-        </p>
-      `}
+      <${UploadProgress} share=${share} />
     <//>
   `;
 }
@@ -134,11 +125,15 @@ async function makeDisks({ file, made }, name, isRaw) {
  */
 function Packages({ view, canAct, run }) {
   const [dialog, setDialog] = useState(/** @type {Unpacking} */ (null));
+  const [notes, setNotes] = useState(/** @type {string[]} */ (null));
+  const makeTemplate = async (/** @type {string} */ name) =>
+    setNotes((await request("POST", "/templates", { body: { name, fromPackage: name } })).notes);
   const files = view.list("volumes").filter((volume) => volume.kind === "package");
   if (!files.length) return null;
   return html`
     <h3>Uploaded disk images</h3>
-    <p class="note">Make a disk or a template from them. Afterwards you can delete them.</p>
+    <p class="note">Make a machine, a template or a disk from them. Afterwards you can delete them.</p>
+    <${Notes} notes=${notes} onDismiss=${() => setNotes(null)} />
     <ul class="devices">
       ${files.map((file) => html`
         <li key=${file.id}>
@@ -149,9 +144,10 @@ function Packages({ view, canAct, run }) {
           </div>
           <${Status} status=${storageStatus(file.status)} note=${file.cause} />
           ${canAct && file.status === "ready" && html`
-            <${Button}
-              kind="small"
-              onClick=${() => run(request("POST", "/templates", { body: { name: file.name, fromPackage: file.name } }))}>
+            <a class="button small" href=${`/ui/vms/new?from=import&package=${part(file.name)}`}>
+              Make a machine
+            </a>
+            <${Button} kind="small" onClick=${() => run(makeTemplate(file.name))}>
               Make a template
             <//>
             <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
@@ -311,6 +307,8 @@ const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
 /** @param {{ view: PoolView, canAct: boolean, canApprove: boolean, run: Run }} props */
 function Templates({ view, canAct, canApprove, run }) {
   const [dialog, setDialog] = useState(/** @type {string} */ (null));
+  // The stream has only a part of the settings.
+  const [edited, setEdited] = useState(/** @type {API.Template} */ (null));
   const templates = view.list("templates");
   /** @param {API.Template} template */
   const remove = ({ name }) => {
@@ -348,6 +346,8 @@ function Templates({ view, canAct, canApprove, run }) {
                   label=${`Actions for ${template.name}`}
                   items=${[
                     template.status === "ready" && ["New machine", "plus", () => go(`/ui/vms/new?template=${part(template.name)}`)],
+                    (canApprove || !template.approved) &&
+                      ["Change", "edit", () => run(get(`/templates/${part(template.name)}`).then(setEdited))],
                     canApprove &&
                       !template.approved && [
                         "Approve for everybody",
@@ -368,6 +368,7 @@ function Templates({ view, canAct, canApprove, run }) {
       `}
       <${Packages} view=${view} canAct=${canAct} run=${run} />
       ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => setDialog(null)} />`}
+      ${edited && html`<${TemplateSettingsDialog} template=${edited} onClose=${() => setEdited(null)} />`}
       ${dialog === "machine" && html`<${TemplateDialog} machines=${view.list("machines")} onClose=${() => setDialog(null)} />`}
     <//>
   `;

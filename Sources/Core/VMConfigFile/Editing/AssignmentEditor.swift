@@ -16,20 +16,29 @@ struct AssignmentEditor {
     }
 
     /// Returns the edited text. Of several edits of one key, the last one counts.
-    func applying(_ edits: [ValueEdit]) throws(DomainConfigurationError) -> String {
+    ///
+    /// - Parameter removed: the keys that lose all their assignments.
+    func applying(_ edits: [ValueEdit], removing removed: Set<String> = []) throws(DomainConfigurationError) -> String {
         var pending = Dictionary(edits.map { ($0.key, $0) }) { $1 }
         let last = Dictionary(assignments.enumerated().map { ($1.key, $0) }) { $1 }
         var expected = assignments
         var result: [UInt8] = []
         var copied = 0
-        for (index, assignment) in assignments.enumerated() where last[assignment.key] == index && assignment.operation == .set {
-            guard let edit = pending.removeValue(forKey: assignment.key) else { continue }
+        for (index, assignment) in assignments.enumerated() {
+            if removed.contains(assignment.key) {
+                result += bytes[copied..<ranges[index].lowerBound]
+                copied = end(ofRemoved: ranges[index], isFirstInLine: result.isEmpty || result.last == UInt8(ascii: "\n"))
+                continue
+            }
+            guard last[assignment.key] == index, assignment.operation == .set, let edit = pending.removeValue(forKey: assignment.key)
+            else { continue }
             result += bytes[copied..<ranges[index].lowerBound]
             result += edit.text.utf8
             copied = ranges[index].upperBound
             expected[index] = edit.assignment
         }
         result += bytes[copied...]
+        expected.removeAll { removed.contains($0.key) }
         for key in edits.map(\.key) {
             guard let edit = pending.removeValue(forKey: key) else { continue }
             Self.endLine(&result)
@@ -38,6 +47,13 @@ struct AssignmentEditor {
         }
         try Self.check(result, has: expected)
         return String(decoding: result, as: UTF8.self)
+    }
+
+    /// The position after an assignment and its semicolon. An assignment that is alone in its line takes the line end along.
+    private func end(ofRemoved range: Range<Int>, isFirstInLine: Bool) -> Int {
+        let rest = bytes[range.upperBound...].drop { " \t;".utf8.contains($0) }
+        let lineEnd = ["\n", "\r\n"].first { isFirstInLine && rest.starts(with: $0.utf8) }
+        return rest.startIndex + (lineEnd?.utf8.count ?? 0)
     }
 
     private static func endLine(_ bytes: inout [UInt8]) {

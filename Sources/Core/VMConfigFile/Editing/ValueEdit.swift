@@ -40,6 +40,13 @@ extension DomainConfiguration {
         edits.isEmpty ? text : try AssignmentEditor(self).applying(edits)
     }
 
+    /// Returns the text with other settings. The assignments of all keys that keep their values stay, and so do the comments between them.
+    package func text(with wanted: DomainSettings) throws(DomainConfigurationError) -> String {
+        var former = Dictionary(settings.keyedValues(for: .pool).map { ($0.key, $0.value) }) { $1 }
+        let edits = wanted.keyedValues(for: .pool).filter { former.removeValue(forKey: $0.key) != $0.value }
+        return try AssignmentEditor(self).applying(edits.map { ValueEdit($0.key, $0.value) }, removing: Set(former.keys))
+    }
+
     /// Returns the edits that write the values which the pool keeps beside the text. None if the text has them all.
     package func edits(for kept: KeptValues) -> [ValueEdit] {
         var edits: [ValueEdit] = []

@@ -26,6 +26,8 @@ package struct MachineDocument: PageElement {
     package var cloudInit: CloudInitDocument?
     package var notes: [String]?
     package var asksForDisplay: Bool?
+    package var firmware: String?
+    package var os: String?
     package var operations: [String]
     package var savedState: SavedStateDocument?
     package var suspendsTo: SavedStateDocument?
@@ -91,6 +93,8 @@ package struct MachineDocument: PageElement {
             Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),
             Field("notes", "Sentences about faults of its network or its login, with advice. Only in the answer about a single machine."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine."),
+            Field("firmware", .firmware, "The firmware of an hvm machine. Only in the answer about a single machine."),
+            Field("os", .guestSystem, "The operating system, if the vm.cfg names one. Only in the answer about a single machine."),
             Field("operations", .machineOperation, "The operations that are allowed now, by the status, the lock and unmanaged domains."),
             Field(
                 "savedState",

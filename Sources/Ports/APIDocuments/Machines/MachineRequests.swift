@@ -11,6 +11,8 @@ package struct CreateMachineRequest: APIObject {
     package var group: String?
     package var memoryMiB: Int?
     package var virtualCPUs: Int?
+    package var firmware: String?
+    package var os: String?
     package var template: String?
     package var repository: String?
     package var disks: [NewDiskRequest]?
@@ -45,6 +47,8 @@ package struct CreateMachineRequest: APIObject {
             Field("group", .groupName, "The name of the group that shares the machine (default: the only group of the caller)."),
             Field("memoryMiB", .memory, "The memory; from the template if absent."),
             Field("virtualCPUs", .virtualCPUs, "The number of virtual CPUs; from the template if absent, or else 1."),
+            Field("firmware", .firmware, "The firmware of an hvm machine; from the template or the vm.cfg if absent, or else `bios`."),
+            Field("os", .guestSystem, "The operating system. `windows` chooses hardware that suits Windows, and needs an hvm machine."),
             Field("template", .templateName, "The name of the template whose disks are cloned."),
             Field(
                 "repository", .repositoryName,
@@ -61,7 +65,10 @@ package struct CreateMachineRequest: APIObject {
                 Administrators otherwise get the bridge that most servers have.
                 """),
             Field("interfaces", count: 0...PoolLimits.interfaces, "The addresses of the first interfaces, in their order."),
-            Field("cloudInit", "The settings for cloud-init. A machine from a template gets the default settings if this is absent."),
+            Field(
+                "cloudInit",
+                "The settings for cloud-init. If this is absent, a machine from a template gets the default settings, unless it runs Windows."
+            ),
             Field("noCloudInit", "Whether a machine from a template gets no cloud-init settings."),
             Field("firewall", .firewallRule, count: 0...NetworkLimits.firewallRules, "The open ports; all if absent or empty."),
             Field("start", "Whether the machine starts as soon as its disks are ready (default: false)."),
@@ -108,6 +115,8 @@ package struct ChangeMachineRequest: APIObject {
     package var bootOrder: String?
     package var onCrash: String?
     package var display: Bool?
+    package var firmware: String?
+    package var os: String?
     package var description: String?
     package var configuration: String?
     package var configurationVersion: String?
@@ -141,6 +150,10 @@ package struct ChangeMachineRequest: APIObject {
                 "The letters of the boot devices in order: `c` disk, `d` CD, `n` network. Only while the machine is off."),
             Field("onCrash", .endAction, "The action after a crash."),
             Field("display", "Whether the machine has a display that VNC viewers can open. Only while it is off."),
+            Field("firmware", .firmware, "The firmware of an hvm machine. Only while it is off."),
+            Field(
+                "os", .guestSystem,
+                "The operating system. A change to or from `windows` changes the hardware, and is possible only while the machine is off."),
             Field("description", .description, "A text for people. It is stored in the vm.cfg."),
             Field("configuration", .configuration, "A whole new vm.cfg text, at most 64 KiB."),
             Field(

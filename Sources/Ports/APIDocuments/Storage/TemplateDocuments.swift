@@ -8,6 +8,10 @@ package struct TemplateDocument: PageElement {
     package var domainType: String
     package var memoryMiB: Int
     package var virtualCPUs: Int
+    package var firmware: String?
+    package var os: String?
+    package var bootOrder: String?
+    package var networks: [String]?
     package var disks: [TemplateDiskDocument]
     package var approved: Bool
     package var owner: String?
@@ -29,6 +33,10 @@ package struct TemplateDocument: PageElement {
             Field("domainType", .domainType, "The type of the domain."),
             Field("memoryMiB", "The memory of new virtual machines."),
             Field("virtualCPUs", "The number of virtual CPUs of new virtual machines."),
+            Field("firmware", .firmware, "The firmware of an hvm template. Only in the answer about a single template."),
+            Field("os", .guestSystem, "The operating system, if the vm.cfg names one. Only in the answer about a single template."),
+            Field("bootOrder", "The letters of the boot devices, if the vm.cfg has them. Only in the answer about a single template."),
+            Field("networks", "The network of each interface."),
             Field("disks", "The disks, of which new virtual machines get copies."),
             Field("approved", "Whether all accounts may use it."),
             Field("owner", .accountName, "The name of the account that it belongs to; absent if it belongs to none."),
@@ -126,13 +134,29 @@ package struct CreateTemplateRequest: APIObject {
 }
 
 package struct ChangeTemplateRequest: APIObject {
-    package var approved: Bool
+    package var approved: Bool?
+    package var name: String?
+    package var description: String?
+    package var memoryMiB: Int?
+    package var virtualCPUs: Int?
+    package var firmware: String?
+    package var os: String?
+    package var bootOrder: String?
+    package var networks: [String]?
 
     package static let schema = SchemaNotes(
-        "ChangeTemplate", "A change of a template.",
+        "ChangeTemplate", "A change of a template: either `approved`, or some of the other values. Absent values stay unchanged.",
         [
-            Field("approved", "Whether all accounts may use it.")
+            Field("approved", "Whether all accounts may use it."),
+            Field("name", .templateName, "The new name."),
+            Field("description", .description, "A text for people, at most 1,024 bytes."),
+            Field("memoryMiB", .memory, "The memory of new virtual machines."),
+            Field("virtualCPUs", .virtualCPUs, "The number of virtual CPUs of new virtual machines."),
+            Field("firmware", .firmware, "The firmware of an hvm template."),
+            Field("os", .guestSystem, "The operating system. `windows` chooses hardware that suits Windows, and needs an hvm template."),
+            Field("bootOrder", .bootOrder, "The letters of the boot devices in order: `c` disk, `d` CD, `n` network."),
+            Field("networks", .networkName, count: 0...APILimits.draftInterfaces, "The network of each interface."),
         ])
 
-    package init(approved: Bool) { self.approved = approved }
+    package init(approved: Bool? = nil) { self.approved = approved }
 }

@@ -25,8 +25,11 @@ extension API {
 
     package static var changeTemplate: Endpoint<ChangeTemplateRequest, TemplateDocument> {
         Endpoint(
-            .patch, "/v1/templates/{name}", "Approves a template for all accounts, or withdraws the approval.",
-            "For managers. The disks of the template are approved with it.",
+            .patch, "/v1/templates/{name}", "Changes the settings of a template, or its approval for all accounts.",
+            """
+            Virtual machines that were made from the template stay as they are. Only managers approve a template, or change an approved \
+            one. The disks of the template are approved with it.
+            """,
             problems: [.notFound, .conflict])
     }
 

@@ -61,6 +61,8 @@ package enum MachineText {
         list.add("leftovers on", machine.leftoversOn ?? [])
         list.add("preferred servers", preferred(machine))
         list.add("type", needs.domainType)
+        list.add("firmware", machine.firmware)
+        list.add("operating system", machine.os)
         let memory = QuantityText.memory(mebibytes: needs.memoryMiB)
         let isGrowing = needs.maximumMemoryMiB > needs.memoryMiB
         list.add("memory", isGrowing ? "\(memory), up to \(QuantityText.memory(mebibytes: needs.maximumMemoryMiB)) while it runs" : memory)
@@ -120,6 +122,8 @@ package enum MachineText {
         if request.maximumVirtualCPUs != nil { changes.append("maximum virtual CPUs \(needs.maximumVirtualCPUs)") }
         if let order = request.bootOrder { changes.append("boots from \(bootDevices(order))") }
         if request.onCrash != nil { changes.append("on crash: \(needs.onCrash)") }
+        if let firmware = request.firmware { changes.append("firmware \(firmware)") }
+        if let system = request.os { changes.append("operating system \(system)") }
         if let isOn = request.display { changes.append("VNC \(isOn ? "on" : "off")") }
         if let text = request.description { changes.append(text.isEmpty ? "no description" : "description \"\(text)\"") }
         if request.configuration != nil { changes.append("new vm.cfg") }
@@ -127,7 +131,7 @@ package enum MachineText {
     }
 
     /// `disk, CD` for `cd`.
-    private static func bootDevices(_ letters: String) -> String {
+    static func bootDevices(_ letters: String) -> String {
         let names: [Character: String] = ["a": "floppy", "c": "disk", "d": "CD", "n": "network"]
         return letters.map { names[$0] ?? String($0) }.joined(separator: ", ")
     }

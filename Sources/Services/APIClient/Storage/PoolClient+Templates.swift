@@ -16,6 +16,10 @@ extension PoolClient {
         try await call(API.changeTemplate, name, body: ChangeTemplateRequest(approved: isApproved))
     }
 
+    package func changeTemplate(_ name: String, _ request: ChangeTemplateRequest) async throws(ClientError) -> TemplateDocument {
+        try await call(API.changeTemplate, name, body: request)
+    }
+
     /// - Returns: a document with the task that deletes the disks.
     package func deleteTemplate(_ name: String) async throws(ClientError) -> DoneDocument { try await call(API.deleteTemplate, name) }
 

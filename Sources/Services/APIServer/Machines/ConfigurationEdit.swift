@@ -21,19 +21,20 @@ enum ConfigurationEdit {
         if let count = wanted.maximumVirtualCPUs {
             try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
-        if let order = wanted.bootOrder {
-            let isValid = (1...4).contains(order.utf8.count) && order.allSatisfy { bootLetters.contains($0) }
-            guard isValid else {
-                throw .badValue(
-                    "boot order", order, expected: "1 to 4 letters, one for each device to boot from: c for disk, d for CD, n for network")
-            }
-        }
+        if let order = wanted.bootOrder { try checkBootOrder(order) }
         if let action = wanted.onCrash, !crashActions.contains(action) {
             throw .badField("onCrash", action, expected: "one of \(crashActions.joined(separator: ", "))")
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
         throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returns")
+    }
+
+    static func checkBootOrder(_ order: String) throws(APIRefusal) {
+        guard (1...4).contains(order.utf8.count), order.allSatisfy({ bootLetters.contains($0) }) else {
+            throw .badValue(
+                "boot order", order, expected: "1 to 4 letters, one for each device to boot from: c for disk, d for CD, n for network")
+        }
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {
@@ -59,9 +60,10 @@ enum ConfigurationEdit {
             try checkIdentity(of: base.settings, machine, former.settings)
         }
         let edits = edits(wanted, of: machine, base.settings)
-        let text = try edited { () throws(DomainConfigurationError) in try base.setting(edits) }
+        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
+        let text = try hardware.applied(to: try edited { () throws(DomainConfigurationError) in try base.setting(edits) })
         try checkMaximum(wanted, of: machine)
-        let new = edits.isEmpty ? base : try MachineReading.parse(text)
+        let new = text.utf8.elementsEqual(base.text.utf8) ? base : try MachineReading.parse(text)
         var settings = new.settings
         settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
         var requirements = try MachineReading.requirements(settings)
@@ -169,6 +171,6 @@ extension KeptValues {
 extension ChangeMachineRequest {
     var changesConfiguration: Bool {
         maximumMemoryMiB != nil || maximumVirtualCPUs != nil || bootOrder != nil || onCrash != nil || display != nil || description != nil
-            || configuration != nil || configurationVersion != nil
+            || firmware != nil || os != nil || configuration != nil || configurationVersion != nil
     }
 }

@@ -18,10 +18,19 @@ struct HardwareChoice: Sendable {
             let missing = firmware == nil ? "cannot run Windows" : "has no firmware"
             throw APIRefusal(
                 .conflict, cause: "A virtual machine of the type \(settings.domainType.rawValue) \(missing).",
-                remedy: "Omit this choice, or use a vm.cfg with type = \"hvm\".")
+                remedy: "Omit this choice, or use the type hvm.")
         }
         if let firmware { settings.use(firmware) }
         if let system { settings.use(system) }
+    }
+
+    /// Returns a vm.cfg with this choice. Its comments stay.
+    func applied(to text: String) throws(APIRefusal) -> String {
+        guard firmware != nil || system != nil else { return text }
+        let configuration = try MachineReading.parse(text)
+        var settings = configuration.settings
+        try apply(to: &settings)
+        return try ConfigurationEdit.edited { () throws(DomainConfigurationError) in try configuration.text(with: settings) }
     }
 
     private static func word<Word: RawRepresentable<String> & CaseIterable>(_ text: String?, of field: String) throws(APIRefusal) -> Word? {

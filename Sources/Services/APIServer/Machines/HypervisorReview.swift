@@ -69,6 +69,7 @@ extension HypervisorReview {
                 }
             document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
             interfaces = configuration.settings.interfaces
+            (document.firmware, document.os) = (configuration.settings.firmware?.rawValue, configuration.settings.system?.rawValue)
             document.asksForDisplay = configuration.settings.asksForDisplay
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))

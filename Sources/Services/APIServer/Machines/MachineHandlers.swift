@@ -35,18 +35,21 @@ struct MachineHandlers: Handlers {
     func createMachine(_ request: APIRequest, _ wanted: CreateMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
         var guest = try NewGuest(
             interfaces: wanted.interfaces, firewall: wanted.firewall, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
+        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
         let draft = try await MachineDraftHandlers(api: api).draft(of: wanted, request)
-        let text = draft?.machine.text ?? wanted.configuration ?? ""
+        let text = try hardware.applied(to: draft?.machine.text ?? wanted.configuration ?? "")
         let read = try MachineReading(text, named: wanted.name)
         for note in draft?.notes ?? [] { guest.note(note) }
-        if guest.asksForCloudInit || wanted.template != nil {
+        // Windows has no cloud-init, unless somebody has installed Cloudbase-Init.
+        let mayBeCloudImage = read.configuration.settings.system != .windows
+        if guest.asksForCloudInit || wanted.template != nil && mayBeCloudImage {
             let caller = try await callers.caller(of: request)
             guest = try await reads.look(request, .linearizable) { [guest] state, _ throws(APIRefusal) in
                 var chosen = guest
                 chosen.choose(for: read.name, by: caller, isLikely: true, copying: nil, state)
                 return chosen
             }.document
-        } else if wanted.disks?.first?.volume != nil, wanted.cd == nil, wanted.noCloudInit != true {
+        } else if mayBeCloudImage, wanted.disks?.first?.volume != nil, wanted.cd == nil, wanted.noCloudInit != true {
             guest.note("The machine has no cloud-init settings. If its disk is a cloud image, nobody can log in until it gets an SSH key.")
         }
         let preferred = try Self.preferredServers(wanted.preferredServers ?? [])

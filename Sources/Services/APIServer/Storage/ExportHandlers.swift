@@ -23,12 +23,9 @@ struct ExportHandlers: Handlers {
             let machine = try state.machine(atPath: request.parameter("name"))
             let settings = try ConfigurationEdit.presentSettings(of: machine)
             let disks = try Self.disks(wanted.disks, of: settings, machine.name.text, state)
-            let isUEFI = settings.others.contains {
-                ["bios", "firmware"].contains($0.key) && [.text("ovmf"), .text("uefi")].contains($0.value)
-            }
             let export = ExportRequest(
                 format, disks: disks.map { ExportedDisk(device: $0.device, volume: $0.volume.id) },
-                to: named ?? .numbered(Self.repository(for: disks.map(\.volume), state)), isUEFI: isUEFI)
+                to: named ?? .numbered(Self.repository(for: disks.map(\.volume), state)), isUEFI: settings.firmware == .uefi)
             return .machine(.numbered(machine.id), .export(export))
         }.document
         return try await MachineActionHandlers(api: api).beginTask(command, request)

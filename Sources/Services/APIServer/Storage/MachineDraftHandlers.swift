@@ -47,7 +47,7 @@ struct MachineDraftHandlers: Handlers {
             let original = try state.machine(atPath: request.parameter("name"))
             let past = try wanted.snapshot.map { (name) throws(APIRefusal) in try PastMachine(name, of: original, state) }
             var settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
-            if let networks = wanted.networks { settings.interfaces = try settings.interfaces.moved(to: networks, state) }
+            if let networks = wanted.networks { try settings.move(to: networks, state) }
             var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
             draft.removeFirstBoot()
             let hadSeed = draft.settings.disks.count < settings.disks.count
@@ -131,19 +131,10 @@ private struct DraftValues: Sendable {
         }
         let base = original?.settings
         var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: nil)
-        if let memory {
-            let hasOwnMaximum = settings.maximumMemoryMebibytes > settings.memoryMebibytes
-            settings.memoryMebibytes = memory.count
-            settings.maximumMemoryMebibytes = hasOwnMaximum ? max(settings.maximumMemoryMebibytes, memory.count) : memory.count
-        }
-        if let virtualCPUs {
-            let hasOwnMaximum = settings.maximumVirtualCPUs > settings.virtualCPUs
-            settings.virtualCPUs = virtualCPUs
-            settings.maximumVirtualCPUs = hasOwnMaximum ? max(settings.maximumVirtualCPUs, virtualCPUs) : virtualCPUs
-        }
+        settings.resize(memory: memory, virtualCPUs: virtualCPUs)
         var notes: [String] = []
         if let networks {
-            settings.interfaces = try settings.interfaces.moved(to: networks, state)
+            try settings.move(to: networks, state)
         } else if base != nil {
             notes = try NetworkChoice(for: group, by: caller, state).adapt(&settings.interfaces)
         } else if let network = try NetworkChoice(for: group, by: caller, state).usual() {

@@ -2,6 +2,7 @@ import PoolMessages
 import APIDocuments
 import PoolModel
 import PoolStateMachine
+import VMConfigFile
 
 /// The status of a repository, as the query port shows it.
 enum RepositoryStatusWord: String, CaseIterable {
@@ -90,6 +91,14 @@ extension TemplateDocument {
             disks: disks.map { TemplateDiskDocument(volume: $0.name.text, sizeMiB: $0.size.count) }, approved: template.isApproved,
             owner: template.owner.flatMap { state.ownerName($0) }, group: template.group.flatMap { state.groups[$0]?.name.text },
             configuration: isComplete ? template.configuration : nil)
+        networks = template.requirements.interfaces.map { state.network(of: $0)?.name.text ?? $0.bridge }
+        guard isComplete else { return }
+        do throws(DomainConfigurationError) {
+            let settings = try DomainConfigurationText.parse(template.configuration, file: "vm.cfg").settings
+            (firmware, os, bootOrder) = (settings.firmware?.rawValue, settings.system?.rawValue, settings.boot)
+        } catch {
+            // A newer agent accepted this text. The document still has the text itself.
+        }
     }
 }
 

@@ -93,8 +93,25 @@ struct TemplateHandlers: Handlers {
 
     func changeTemplate(_ request: APIRequest, _ wanted: ChangeTemplateRequest) async throws(APIRefusal) -> Reply<TemplateDocument> {
         let name = request.parameter("name")
-        let written = try await writes.write(.template(try References.template(named: name), .approve(wanted.approved)), for: request)
-        let read = try await writes.lookAfter(written, Self.template(name))
+        var settings = wanted
+        settings.approved = nil
+        guard (settings == ChangeTemplateRequest()) != (wanted.approved == nil) else {
+            throw APIRefusal(
+                .badRequest, cause: "A change of a template needs either `approved` or new settings.",
+                remedy: "Send one of them. To change both, send two requests.")
+        }
+        let edit = try TemplateEdit(wanted)
+        let command: PoolCommand
+        if let isApproved = wanted.approved {
+            command = .template(try References.template(named: name), .approve(isApproved))
+        } else {
+            command = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) -> PoolCommand in
+                let template = try state.template(atPath: name)
+                return .template(.numbered(template.id), .change(try edit.change(of: template, api.review, state)))
+            }.document
+        }
+        let written = try await writes.write(command, for: request)
+        let read = try await writes.lookAfter(written, Self.template(edit.name?.text ?? name))
         return Reply(read.document, read)
     }
 

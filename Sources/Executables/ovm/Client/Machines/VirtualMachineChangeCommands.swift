@@ -24,8 +24,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
             --start-delay 30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
-            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus or --vnc. For other settings of the vm.cfg, \
-            use `ovm vm edit`.
+            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --vnc or --firmware, and before you change --os \
+            to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
 
             Do not combine --owner or --group with other changes; run a separate command. \
             To change the owner, you need the role `manager` or `administrator`.
@@ -41,6 +41,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set 'test-*' --autostart off --protect off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart
               ovm vm set db01 --description "the shop's database"
+              ovm vm set win01 --os windows --firmware uefi
               ovm vm set web01 --group billing
             """)
 
@@ -66,6 +67,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var removeRule: [NameListArgument] = []
     @OptionGroup var start: AutostartArguments
     @OptionGroup var configured: ConfiguredArguments
+    @OptionGroup var hardware: GuestHardwareOptions
     @Option(help: ArgumentHelp("The account that the virtual machine belongs to.", valueName: "account"), completion: .accountNames)
     var owner: String?
     @Option(help: ArgumentHelp("Share the virtual machine with this group.", valueName: "group"), completion: .groupNames)
@@ -75,6 +77,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let isSized = memory != nil || vcpus != nil
         let hasChanges =
             isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
+            || !hardware.isEmpty
         if owner != nil || group != nil {
             guard !hasChanges else {
                 throw ValidationError(
@@ -95,6 +98,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             startDelaySeconds: start.delaySeconds, maximumMemoryMiB: configured.maxmem?.mebibytes,
             maximumVirtualCPUs: configured.maxvcpus, bootOrder: configured.boot, onCrash: configured.onCrash?.rawValue,
             display: configured.vnc.map { $0 == .on }, description: configured.description)
+        (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
         let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in

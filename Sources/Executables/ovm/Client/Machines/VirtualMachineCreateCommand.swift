@@ -14,13 +14,14 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
               ovm vm create web02 --template debian12 --disk 80G --ssh-key key.pub --start
               ovm vm create web03 --template debian12 --network shop --start
+              ovm vm create win01 --memory 8G --disk 80G --cd win2022 --os windows --firmware uefi
 
             Each interface gets an address from the range of its network. Without a range and without --ip, the guest uses DHCP. A machine \
             from a template gets its address, its host name and your SSH keys through cloud-init. So does any machine with --ip or with an \
-            option such as --ssh-key.
+            option such as --ssh-key. A Windows machine gets cloud-init settings only with such an option.
 
-            With -f, you supply your own vm.cfg, and the pool stores it unchanged. Only administrators may use settings that give access \
-            to the server itself, such as a disk /dev/sda.
+            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware and --os. Only administrators may \
+            use settings that give access to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
@@ -39,6 +40,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
+    @OptionGroup var hardware: GuestHardwareOptions
     @OptionGroup var guest: GuestArguments
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
@@ -81,6 +83,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
                 startOrder: autostart.startOrder, startDelaySeconds: autostart.delaySeconds, group: group,
                 start: start ? true : nil)
             try guest.add(to: &request)
+            (request.firmware, request.os) = (hardware.firmware, hardware.os)
             request.protect = autostart.protect?.rawValue
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)

@@ -10,7 +10,7 @@ struct TemplateCommand: AsyncParsableCommand {
               ovm template import debian-12-genericcloud-amd64.qcow2 --name debian12
               ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub
             """,
-        subcommands: [Create.self, Import.self, List.self, Show.self, Approve.self, Remove.self])
+        subcommands: [Create.self, Import.self, List.self, Show.self, TemplateSetCommand.self, Approve.self, Remove.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
