@@ -157,6 +157,21 @@ struct FolderTests {
         #expect(texts == ["running_pool/12_web/vm.cfg": "name = 'web'"])
     }
 
+    @Test("the text of an ISO file is its title, and Oracle's list of names may be larger than a vm.cfg")
+    func readsNames() async throws {
+        let scene = try await Scene()
+        try #require(mkdir(scene.path("ISOs"), 0o755) == 0)
+        func zeros(_ count: Int) -> String { String(repeating: "\0", count: count) }
+        let (title, labels) = ("OL-7.9 Server.x86_64            ", String(repeating: " ", count: 70_000))
+        write(zeros(32_768) + "\u{1}CD001" + zeros(34) + title + zeros(2_000), to: scene.path("ISOs/a.iso"))
+        write("short", to: scene.path("ISOs/b.iso"))
+        write(labels, to: scene.path(".ovsmeta"))
+
+        let texts = try await scene.storage.texts(of: ["ISOs/a.iso", "ISOs/b.iso", ".ovsmeta"], in: scene.place)
+
+        #expect(texts == ["ISOs/a.iso": title, ".ovsmeta": labels])
+    }
+
     @Test("a deleted file is missing; the files of storage that is not mounted are not")
     func findsMissingFiles() async throws {
         let scene = try await Scene()

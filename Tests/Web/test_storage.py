@@ -205,3 +205,38 @@ def test_the_bin_and_the_limit(tab, pool):
     with page.expect_response(lambda answer: answer.request.method == "DELETE" and answer.ok):
         page.get_by_role("dialog").get_by_role("button", name="Empty", exact=False).click()
     screen.check()
+
+
+def test_the_adoption_of_oracle_vm_3(tab, pool, tmp_path):
+    """With a real pool. The machine has a disk in a second repository, and a bridge that needs a mapping."""
+    first, second = (tmp_path / (digit * 32) for digit in "ab")
+    for folder in [first / "VirtualMachines/1", second / "VirtualDisks"]:
+        folder.mkdir(parents=True)
+    (second / "VirtualDisks/1.img").write_bytes(bytes(1 << 20))
+    (first / "VirtualMachines/1/vm.cfg").write_text(
+        "name = '1a'\nOVM_simple_name = 'Payroll #2'\nmemory = 64\nvif = ['bridge=10aabbccdd']\n"
+        f"disk = ['file:/OVS/Repositories/{second.name}/VirtualDisks/1.img,xvda,w']\n"
+    )
+    pool.run("storage", "add", str(first), "--name", "oracle1")
+    pool.run("storage", "add", str(second), "--name", "oracle2")
+    screen = tab()
+    page = screen.open("storage?tab=repositories")
+    page.get_by_role("button", name="Actions for oracle1").click()
+    page.get_by_role("menuitem", name="Adopt its content").click()
+    dialog = page.get_by_role("dialog")
+
+    expect(dialog.get_by_role("listitem")).to_contain_text("left out")
+    expect(dialog.get_by_role("button", name="Adopt")).to_be_disabled()
+    dialog.get_by_label("Network for the bridge 10aabbccdd").select_option("xenbr0")
+    expect(dialog.get_by_role("listitem")).not_to_contain_text("left out")
+    dialog.get_by_role("button", name="Adopt").click()
+    expect(dialog).to_be_hidden()
+    page.get_by_role("tab", name="Disks").click()
+    expect(page.get_by_role("row", name="Payroll-2-xvda")).to_contain_text("Ready")
+
+    configuration = pool.run("vm", "show", "Payroll-2", "--config")
+    assert "bridge=xenbr0" in configuration and str(second) in configuration
+    pool.run("vm", "rm", "Payroll-2", "--disks")
+    for name in ["oracle1", "oracle2"]:
+        pool.run("storage", "rm", name)
+    screen.check()

@@ -38,6 +38,7 @@ package protocol VolumePort: Sendable {
     func survey(of place: RepositoryPlace) async throws(VolumeError) -> RepositorySurvey
 
     /// Reads small text files of a repository. Files that are missing, too large or links are left out.
+    /// The text of an ISO file is its title.
     func texts(of files: [String], in place: RepositoryPlace) async throws(VolumeError) -> [String: String]
 
     /// Returns those of the files that certainly do not exist. The call ends within a few seconds. If the storage does not answer, nothing

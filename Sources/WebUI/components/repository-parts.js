@@ -6,20 +6,27 @@ import { count, moment, size } from "../base/words.js";
 import { Button, ProblemBox } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
+import { networkOption, useNetworks } from "./network-parts.js";
 
 /**
  * Loads a document when a dialog opens. Returns it, the problem, and functions that set them.
  * @template Found
  * @param {API.Repository} repository
  * @param {() => Promise<Found>} load
+ * @param {unknown} [question] Another value loads the document again.
  */
-function useLoaded(repository, load) {
+function useLoaded(repository, load, question) {
   const [found, setFound] = /** @type {State<Found>} */ (useState(null));
   const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   // A browser cannot follow the answer that names another server.
   const remedy = `Open this page on a server that sees the repository: ${repository.servers.join(", ")}.`;
   const fail = (/** @type {Problem} */ error) => setProblem(error.status ? error : new Problem({ title: error.title, detail: remedy }));
-  useEffect(() => void load().then(setFound, fail), []);
+  useEffect(() => {
+    let isWanted = true;
+    setProblem(null);
+    load().then((document) => isWanted && setFound(document), fail);
+    return () => void (isWanted = false);
+  }, [question]);
   return { found, problem, setFound, setProblem };
 }
 
@@ -60,31 +67,54 @@ function BinDialog({ repository, onClose }) {
 
 /** @param {{ repository: API.Repository, onClose: () => void }} props */
 function AdoptionDialog({ repository, onClose }) {
-  const ask = (/** @type {API.AdoptRepository} */ body) => request("POST", `/repositories/${part(repository.name)}/adopt`, { body });
-  const { found, problem, setFound } = useLoaded(repository, () => ask({ dryRun: true }));
-  const shown = found?.objects.filter((object) => object.status !== "present") ?? [];
+  // The chosen network of each bridge of Oracle VM.
+  const [networks, setNetworks] = useState(/** @type {API.NetworkMapping[]} */ ([]));
+  const ask = (/** @type {boolean} */ dryRun) => {
+    /** @type {API.AdoptRepository} */
+    const body = { dryRun, networks };
+    return request("POST", `/repositories/${part(repository.name)}/adopt`, { body });
+  };
+  const { found, problem, setFound } = useLoaded(repository, () => ask(true), networks);
+  const options = (useNetworks().value ?? []).map(networkOption);
+  const choose = (/** @type {string} */ from, /** @type {string} */ to) =>
+    setNetworks([...networks.filter((mapping) => mapping.from !== from), ...(to ? [{ from, to }] : [])]);
+  const isLeftOut = (/** @type {API.AdoptedObject} */ object) => object.status === "left-out";
+  // A long list is cut, so the objects that need attention come first.
+  const lacking = found?.objects.filter((object) => object.status !== "present") ?? [];
+  const shown = [...lacking.filter(isLeftOut), ...lacking.filter((object) => !isLeftOut(object))];
   const adopt = async () => {
     // One request adopts only some objects.
-    let [before, answer] = [Infinity, await ask({})];
-    while (answer.remaining > 0 && answer.remaining < before) [before, answer] = [answer.remaining, await ask({})];
-    const refused = answer.objects.find((object) => object.status === "left-out" && object.kind !== "file");
+    let [before, answer] = [Infinity, await ask(false)];
+    while (answer.remaining > 0 && answer.remaining < before) [before, answer] = [answer.remaining, await ask(false)];
+    const refused = answer.objects.find((object) => isLeftOut(object) && object.kind !== "file");
     setFound(answer);
-    if (refused) throw new Problem({ title: `${refused.name} was left out`, detail: refused.notes.join(" ") });
+    if (refused) throw new Problem({ title: `${refused.name ?? refused.source} was left out`, detail: refused.notes.join(" ") });
   };
   return html`
     <${FormDialog} title=${`Adopt from ${repository.name}`} action="Adopt" isDisabled=${!found?.remaining} onClose=${onClose} onSubmit=${adopt}>
       <${ProblemBox} problem=${problem} />
-      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks. Adopted machines stay off.</p>`}
+      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Adopted machines stay off.</p>`}
+      ${found?.bridges.map((bridge) => html`
+        <${Field}
+          key=${bridge.name}
+          label=${`Network for the bridge ${bridge.name}`}
+          options=${[["", bridge.network === bridge.name ? "Keep the bridge" : "Not chosen"], ...options]}
+          value=${networks.find((mapping) => mapping.from === bridge.name)?.to ?? ""}
+          onChange=${(/** @type {On<Event, HTMLSelectElement>} */ event) => choose(bridge.name, event.target.value)}
+          help=${`Used by ${bridge.usedBy.slice(0, 5).join(", ")}${bridge.usedBy.length > 5 ? " and others" : ""}.`}
+        />
+      `)}
       <ul class="devices">
         ${shown.slice(0, 100).map((object) => html`
           <li key=${object.source}>
             <div>
               <b>${object.name ?? object.source}</b>
-              <span>${[object.kind, ...object.notes].join(". ")}</span>
+              <span>${object.kind}${isLeftOut(object) && ", left out"}. ${object.notes.join(" ")}</span>
             </div>
           </li>
         `)}
       </ul>
+      ${shown.length > 100 && html`<p>The list shows 100 of ${shown.length} objects.</p>`}
     <//>
   `;
 }

@@ -6,6 +6,7 @@ import PoolModel
 extension FolderEngine {
     private static let mostFiles = 100_000
     private static let deepest = 8
+    private static let labelBytes = 8 << 20
 
     func survey() throws(StorageStop) -> RepositorySurvey {
         var survey = RepositorySurvey(files: [])
@@ -66,8 +67,16 @@ extension FolderEngine {
     func text(of file: String, limit: Int) throws(StorageStop) -> [UInt8]? {
         // Oracle VM keeps the identity of a repository in this file.
         if file == ".ovsrepo" { return try openRoot().read(file, limit: limit) }
+        // This one has an entry for each disk.
+        if file == ".ovsmeta" { return try openRoot().read(file, limit: Self.labelBytes) }
         guard let location = try find(file) else { return nil }
-        return try location.folder.read(location.name, limit: limit)
+        return file.hasSuffix(".iso") ? try Self.title(at: location) : try location.folder.read(location.name, limit: limit)
+    }
+
+    /// The volume identifier in the primary volume descriptor (ECMA-119, 8.4.6).
+    private static func title(at location: Location) throws(StorageStop) -> [UInt8]? {
+        guard let bytes = try location.folder.open(location.name, O_RDONLY)?.read(limit: 72, at: 32_768) else { return nil }
+        return bytes.starts(with: [1] + "CD001".utf8) ? Array(bytes.dropFirst(40)) : nil
     }
 
     func missing(among files: [String]) throws(StorageStop) -> Set<String> {

@@ -119,7 +119,7 @@ extension KnownKey {
         add(
             "vncconsole vncviewer nics cpu cpu_cap vcpu_avail features superpages machine_address_size bootargs blkif netif tpmif", .any,
             .xm)
-        add("monitor vhpt guest_memory hugepages synic access_control", .any, .xm)
+        add("monitor vhpt guest_memory hugepages synic access_control expose_host_uuid disk_other_config vif_other_config", .any, .xm)
         add("OVM_simple_name OVM_domain_type OVM_os_type OVM_description OVM_cpu_compat_group guest_os_type", .text, .oracle)
         add("OVM_high_availability", .flag, .oracle)
     }

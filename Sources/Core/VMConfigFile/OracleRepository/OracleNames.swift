@@ -17,6 +17,19 @@ struct OracleNames {
         isTemplate ? templates.add(text, Self.longestMachine) : machines.add(text, Self.longestMachine)
     }
 
+    /// Takes a name as it is. Returns nil if the name is taken, or if the pool does not accept it.
+    mutating func exact(_ text: String, isTemplate: Bool) -> String? {
+        let isFree = !(isTemplate ? templates : machines).taken.contains(text)
+        return isFree && Self.tidy(text) == text && text.count <= Self.longestMachine ? machine(text, isTemplate: isTemplate) : nil
+    }
+
+    /// Joins the words of a name for people: `Payroll #2` is Payroll-2. Nil if the name has no ASCII letter or digit.
+    static func tidy(_ text: String) -> String? {
+        let words = text.split { !$0.isASCII || !($0.isLetter || $0.isNumber || "._".contains($0)) }
+        let name = words.joined(separator: "-").drop { !$0.isLetter && !$0.isNumber }
+        return name.isEmpty ? nil : String(name)
+    }
+
     mutating func volume(_ text: String) -> String { volumes.add(text, Self.longestVolume) }
 
     static func take(_ text: String, from taken: inout Set<String>) -> String {

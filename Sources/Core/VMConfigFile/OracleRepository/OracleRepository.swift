@@ -1,4 +1,4 @@
-/// The content of an Oracle VM 2.x repository: a folder such as `/OVS` with one folder for each kind of object.
+/// The content of a repository of Oracle VM 2.x or 3: a folder such as `/OVS` with one folder for each kind of object.
 ///
 /// It is made from a list of the files and from the texts of the vm.cfg files. Nothing in the repository changes.
 package struct OracleRepository: Hashable, Sendable {
@@ -21,6 +21,8 @@ package struct OracleRepository: Hashable, Sendable {
         package let file: File
         /// Whether the pool has it already, with this name.
         package internal(set) var isPresent = false
+        /// The name of the pool's repository that has the file. Nil for the one that is being adopted.
+        package internal(set) var repository: String?
     }
 
     /// A virtual machine or a template.
@@ -32,11 +34,15 @@ package struct OracleRepository: Hashable, Sendable {
         /// Whether all users may use it (`publish_pool`).
         package let isPublic: Bool
         /// The settings with the new name, a UUID, and the present paths of the disks.
-        package let settings: DomainSettings
+        package var settings: DomainSettings
         /// Its own disks, in the order of the configuration. ISO files and shared disks are in their own lists.
-        package let disks: [Volume]
+        package internal(set) var disks: [Volume]
         /// Whether the pool has it already, with this name.
         package internal(set) var isPresent = false
+        /// The differences from Oracle VM, and advice. Each one names the machine.
+        package var notes: [String] = []
+        /// The reasons why it cannot be adopted now, each with the way out.
+        package var obstacles: [String] = []
 
         /// The vm.cfg text for the pool.
         package var text: String { settings.canonicalText() }
@@ -78,13 +84,13 @@ package struct OracleRepository: Hashable, Sendable {
         package static func take(_ text: String, from taken: inout Set<String>) -> String { OracleNames.take(text, from: &taken) }
     }
 
-    /// From `running_pool` and `publish_pool`.
+    /// From `running_pool`, `publish_pool` and `VirtualMachines`.
     package internal(set) var machines: [Machine] = []
-    /// From `seed_pool`.
+    /// From `seed_pool` and `Templates`.
     package internal(set) var templates: [Machine] = []
-    /// From `iso_pool`.
+    /// From `iso_pool` and `ISOs`.
     package internal(set) var images: [Volume] = []
-    /// From `sharedDisk`.
+    /// From `sharedDisk`, and the disks of Oracle VM 3 that belong to several machines or to none.
     package internal(set) var sharedDisks: [Volume] = []
     /// In the order of the paths. At most 1,000.
     package internal(set) var problems: [Problem] = []
@@ -98,35 +104,62 @@ package struct OracleRepository: Hashable, Sendable {
     ///   - identity: a text that no other repository has. A vm.cfg without a UUID gets one that is made from it, so that the next run
     ///     recognises the machine.
     ///   - present: the objects of the pool.
+    ///   - stores: this repository, and then the others in which machines of Oracle VM 3 can have disks. Empty reads only 2.x.
     package init(
-        files: [File], configurations: [String: String], location: String, identity: String = "", present: Present = Present()
+        files: [File], configurations: [String: String], location: String, identity: String = "", present: Present = Present(),
+        stores: [OracleStore] = []
     ) {
         var reader = OracleRepositoryReader(
             files: files, configurations: configurations, location: location, identity: identity, present: present)
         self = reader.read()
+        if let own = stores.first {
+            var later = OracleVM3Reader(own, others: Array(stores.dropFirst()), names: reader.names, adding: self)
+            self = later.read()
+        }
+        problems = Array((problems + Self.innerRepositories(in: files, location)).sorted { $0.path < $1.path }.prefix(Self.mostProblems))
+    }
+
+    /// Reports the repositories of Oracle VM 3 below a folder such as `/OVS`. Each one is storage of its own.
+    private static func innerRepositories(in files: [File], _ location: String) -> [Problem] {
+        let folders = files.filter { !contains($0.path) }.compactMap { file in
+            let parts = file.path.split(separator: "/").dropLast()
+            return parts.firstIndex { ["VirtualMachines", "VirtualDisks"].contains($0) }.map { parts[..<$0].joined(separator: "/") }
+        }
+        return Set(folders).sorted().map { folder in
+            Problem(
+                path: folder,
+                message: """
+                    \(folder) is a repository of Oracle VM 3. If it is a mount point, run `ovm storage add \(location)/\(folder)`, and \
+                    adopt that repository. Otherwise move the folder out of \(location) first.
+                    """)
+        }
     }
 
     init() {}
 
     /// Whether Oracle VM keeps objects at this path. Everything else in a repository is of no interest.
     package static func contains(_ path: String) -> Bool {
-        OracleFolder(rawValue: String(path.prefix { $0 != "/" })) != nil
+        OracleFolder(rawValue: String(path.prefix { $0 != "/" })) != nil || OracleStore.Folder(of: path) != nil
     }
 
-    /// The file in which Oracle VM 2.2 names the repository: `OVS_REPO_UUID=…`.
-    static let identityFile = ".ovsrepo"
+    /// The file in which Oracle VM names the repository: `OVS_REPO_UUID=…`.
+    package static let identityFile = ".ovsrepo"
+    private static let mostProblems = 1_000
 
-    /// Returns the texts to read: the identity of the repository, and the vm.cfg files, sorted by path.
+    /// Returns the texts to read: the identity of the repository, the vm.cfg files sorted by path, and the sources of names for people.
     package static func textPaths(in files: [File]) -> [String] {
-        [identityFile]
-            + files.map(\.path).filter { path in
-                let parts = path.split(separator: "/")
-                return parts.count == 3 && parts[2] == "vm.cfg" && OracleFolder(rawValue: String(parts[0]))?.hasMachines == true
-            }.sorted()
+        let paths = files.map(\.path).sorted()
+        let configurations = paths.filter { path in
+            let parts = path.split(separator: "/")
+            guard parts.count == 3, parts[2] == "vm.cfg" else { return false }
+            return OracleFolder(rawValue: String(parts[0]))?.hasMachines ?? [.machines, .templates].contains(OracleStore.Folder(of: path))
+        }
+        let images = paths.filter { OracleStore.Folder(of: $0) == .images && $0.hasSuffix(".iso") }
+        return [identityFile] + configurations + (OracleStore.isFound(in: files) ? [OracleStore.labelFile] : []) + images
     }
 }
 
-/// The folders of a repository.
+/// The folders of a repository of Oracle VM 2.x.
 enum OracleFolder: String, CaseIterable {
     case running = "running_pool"
     case published = "publish_pool"

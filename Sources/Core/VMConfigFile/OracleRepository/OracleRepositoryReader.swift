@@ -1,9 +1,8 @@
 /// Finds the objects of an Oracle VM 2.x repository.
 struct OracleRepositoryReader {
-    private static let mostProblems = 1_000
     private static let mounts = "/var/ovs/mount/"
     /// Smaller files, such as logs and notes, are no disks.
-    private static let smallestDisk: Int64 = 1 << 20
+    static let smallestDisk: Int64 = 1 << 20
 
     private let files: [OracleRepository.File]
     private let fileByPath: [String: OracleRepository.File]
@@ -13,7 +12,7 @@ struct OracleRepositoryReader {
     /// The UUID of this repository in `/var/ovs/mount/UUID`, in upper case. Nil if nothing tells which one it is.
     private let mount: String?
     private let present: OracleRepository.Present
-    private var names: OracleNames
+    private(set) var names: OracleNames
     private var repository = OracleRepository()
     /// The first machine that has a file as its own disk.
     private var ownerByPath: [String: String] = [:]
@@ -54,7 +53,6 @@ struct OracleRepositoryReader {
             for folder in folders(in: kind) { readMachine(in: folder, kind) }
         }
         reportUnusedFiles()
-        repository.problems = Array(repository.problems.sorted { $0.path < $1.path }.prefix(Self.mostProblems))
         return repository
     }
 
@@ -219,7 +217,7 @@ struct OracleRepositoryReader {
     }
 
     /// Returns the path without double slashes. A path that leads upwards has no file in the list, so it counts as missing.
-    private static func plain(_ path: String) -> String {
+    static func plain(_ path: String) -> String {
         "/" + path.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
     }
 

@@ -72,7 +72,9 @@ extension API {
             .post, "/v1/repositories/{name}/adopt", "Takes over the machines, templates and disks in a repository.",
             """
             For administrators. Finds the objects that any pool has made or adopted here, also this one. Of Oracle VM 2.x, `running_pool` \
-            and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and `sharedDisk` disks. The files \
+            and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and `sharedDisk` disks. \
+            Oracle VM 3 has the folders `VirtualMachines`, `Templates`, `ISOs` and `VirtualDisks` for them. A machine is left out while \
+            one of its bridges needs a mapping, or, from Oracle VM 3, while one of its disks is missing. The files \
             stay where they are, and UUIDs and MAC addresses stay the same. One request takes a few seconds and may not adopt all objects: \
             repeat it until `remaining` is 0. Nothing is adopted twice. A server that does not see the repository answers 307 with the \
             address of a server that does.

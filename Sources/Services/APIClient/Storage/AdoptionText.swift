@@ -11,13 +11,13 @@ extension AdoptionDocument {
         let known = Set(adopted.map { [$0.kind, $0.name] })
         objects = adopted + later.objects.filter { $0.status != "present" || !known.contains([$0.kind, $0.name]) }
         remaining = later.remaining
+        bridges += later.bridges.filter { bridge in !bridges.contains { $0.name == bridge.name } }
     }
 }
 
 /// The adoption of a repository as text for people.
 package enum AdoptionText {
-    /// - Parameter isTrial: whether nothing was changed.
-    package static func text(of adoption: AdoptionDocument, in repository: String, isTrial: Bool) -> TextBlocks {
+    package static func text(of adoption: AdoptionDocument, in repository: String, after request: AdoptRepositoryRequest) -> TextBlocks {
         guard !adoption.objects.isEmpty else {
             return TextBlocks([
                 """
@@ -31,8 +31,30 @@ package enum AdoptionText {
         var blocks: [any StyledText] = [table]
         let notes = adoption.objects.flatMap { object in object.notes.map { TextTable.printable($0) } }
         if !notes.isEmpty { blocks.append(notes.joined(separator: "\n") + "\n") }
-        blocks.append(sentence(of: adoption, in: repository, isTrial: isTrial) + "\n")
+        if !adoption.bridges.isEmpty { blocks.append(self.table(of: adoption.bridges)) }
+        var words = ["ovm storage adopt", repository]
+        if let group = request.group { words += ["--group", group] }
+        if let file = request.file { words += ["--file", quoted(file)] }
+        words += (request.networks ?? []).map { "--map-network \(quoted("\($0.from)=\($0.to)"))" }
+        let missing = adoption.bridges.filter { $0.network == nil }.map { "--map-network \(quoted("\($0.name)=NETWORK"))" }
+        let command = TextTable.printable((words + missing).joined(separator: " "))
+        blocks.append(sentence(of: adoption, isTrial: request.dryRun == true, command, needsNetworks: !missing.isEmpty) + "\n")
         return TextBlocks(blocks)
+    }
+
+    private static func table(of bridges: [AdoptedBridgeDocument]) -> TextTable {
+        var table = TextTable([.init("BRIDGE"), .init("NETWORK"), .init("USED BY")])
+        for bridge in bridges {
+            let more = bridge.usedBy.count > 5 ? " and \(bridge.usedBy.count - 5) more" : ""
+            table.add([bridge.name, bridge.network ?? "needs a mapping", bridge.usedBy.prefix(5).joined(separator: ", ") + more])
+        }
+        return table
+    }
+
+    /// The name of a bridge comes from a foreign file, and people copy the command into a shell.
+    private static func quoted(_ word: String) -> String {
+        guard word.contains(where: { !$0.isLetter && !$0.isNumber && !"._-=/".contains($0) }) else { return word }
+        return "'\(word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''"))'"
     }
 
     private static func words(_ status: String) -> String {
@@ -43,12 +65,12 @@ package enum AdoptionText {
         }
     }
 
-    private static func sentence(of adoption: AdoptionDocument, in repository: String, isTrial: Bool) -> String {
+    private static func sentence(of adoption: AdoptionDocument, isTrial: Bool, _ command: String, needsNetworks: Bool) -> String {
         func count(_ status: String) -> Int { adoption.objects.count { $0.status == status } }
         let rest = "\(count("present")) in the pool already, \(count("left-out")) left out."
-        guard isTrial else { return "\(count("adopted")) adopted, \(rest)" }
-        let new = count("new")
-        let command = new > 0 ? " Nothing was changed. To adopt the new ones, run `ovm storage adopt \(repository)`." : ""
-        return "\(new) new, \(rest)\(command)"
+        let counts = isTrial ? "\(count("new")) new, \(rest)" : "\(count("adopted")) adopted, \(rest)"
+        let state = isTrial ? " Nothing was changed." : ""
+        if needsNetworks { return "\(counts)\(state) Choose networks from `ovm network ls`, then run `\(command)`." }
+        return isTrial && count("new") > 0 ? "\(counts)\(state) To adopt the new ones, run `\(command)`." : counts
     }
 }

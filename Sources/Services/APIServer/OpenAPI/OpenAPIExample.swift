@@ -138,7 +138,7 @@ enum OpenAPIExample {
         "DeviceLogin.address": "https://login.example.org/device",
         "completeAddress": "https://login.example.org/device?user_code=WDJB-MJHT",
         "location": "/OVS", "file": "disks/web01-disk1.img", "Volume.path": "/OVS/disks/web01-disk1.img",
-        "AdoptedObject.source": "running_pool/12_web01",
+        "AdoptedObject.source": "running_pool/12_web01", "AdoptedBridge.name": "10aabbccdd", "NetworkMapping.from": "10aabbccdd",
         "notes": "This virtual machine was public in Oracle VM, but is not public in this pool.",
         "Template.description": "Debian 12 with cloud-init", "PackageMember.name": "disk1.vmdk",
         "Volume.uploadTo": "https://10.0.0.1:4443/v1/uploads/117",

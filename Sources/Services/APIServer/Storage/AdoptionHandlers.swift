@@ -3,7 +3,6 @@ import AgentPorts
 import APIDocuments
 import PoolModel
 import PoolStateMachine
-import VMConfigFile
 
 /// Takes over the content of a repository. The server that sees the repository reads it. The files stay where they are.
 struct AdoptionHandlers: Handlers {
@@ -15,23 +14,36 @@ struct AdoptionHandlers: Handlers {
 
     func adoptRepository(_ request: APIRequest, _ wanted: AdoptRepositoryRequest) async throws(APIRefusal) -> Reply<AdoptionDocument> {
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
-        let read = try await RepositoryFileHandlers(api: api).repository(request.parameter("name"), for: request, .linearizable)
-        let (state, repository) = read.document
+        let read = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
+            let repository = try state.repository(atPath: request.parameter("name"))
+            try RepositoryHandlers.requireVisibility(of: repository, for: request, state, context)
+            return (state, repository, context.answeredBy)
+        }
+        let (state, repository, server) = read.document
         // A vm.cfg has passwords, and any file of the repository can become a disk.
         try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
-        var plan = AdoptionPlan(of: repository, for: group)
+        let mappings = wanted.networks ?? []
+        guard wanted.file == nil || mappings.isEmpty else {
+            throw APIRefusal(.badRequest, cause: "A single file has no networks.", remedy: "Leave out the file, or the mappings.")
+        }
+        var plan = AdoptionPlan(of: repository, for: group, api.review)
+        let content: AdoptionPlan.Content
         do throws(VolumeError) {
             let survey = try await api.volumes.survey(of: repository.place)
-            if let file = wanted.file {
-                plan.add(file, survey, state)
-            } else {
-                let files = survey.files.map { OracleRepository.File(path: $0.file, bytes: $0.bytes) }
-                let texts = try await api.volumes.texts(of: OracleRepository.textPaths(in: files), in: repository.place)
-                plan.add(survey, texts, try await api.volumes.descriptions(in: repository.place), state)
-            }
+            content = wanted.file == nil ? try await self.content(of: repository, survey, server, state) : .init(survey: survey)
         } catch { throw APIRefusal(error) }
+        if let file = wanted.file { plan.add(file, content.survey, state) } else { try plan.add(content, mappings, state) }
         if wanted.dryRun != true { try await carryOut(&plan, request) }
         return Reply(plan.document, read)
+    }
+
+    private func content(of repository: Repository, _ survey: RepositorySurvey, _ server: ServerID, _ state: PoolView)
+        async throws(VolumeError) -> AdoptionPlan.Content
+    {
+        let own = try await OracleSurvey(of: repository, survey, api.volumes)
+        return AdoptionPlan.Content(
+            survey: survey, descriptions: try await api.volumes.descriptions(in: repository.place),
+            oracle: [own] + (try await own.others(seenBy: server, state, api.volumes)))
     }
 
     /// Adopts new objects for a few seconds, one after the other.
@@ -45,7 +57,7 @@ struct AdoptionHandlers: Handlers {
             guard let wish = plan.steps[step].wish else { continue }
             guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
             do throws(APIRefusal) {
-                let command = try plan.command(for: wish, api.review)
+                let command = try plan.command(for: wish)
                 let task = TaskID(try await writes.write(command, for: request).index.number)
                 if case .createMachine(let machine) = command, machine.volumes.isEmpty {
                     plan.adopted(step, by: nil)

@@ -16,13 +16,12 @@ enum AdoptionStatusWord: String, CaseIterable {
     case leftOut = "left-out"
 }
 
-/// The content of a repository of a pool or of Oracle VM 2.x, with the command that adopts each new object.
+/// The content of a repository of a pool or of Oracle VM, with the command that adopts each new object.
 struct AdoptionPlan: Sendable {
     /// The new object of a step. Its files stay where they are.
     enum Request: Sendable {
         case volume(OracleRepository.Volume, VolumeKind)
-        case template(OracleRepository.Machine)
-        case machine(OracleRepository.Machine)
+        case prepared(PoolCommand)
         case described(DescribedObject)
         /// A volume of the pool, whose file has another note or another size.
         case file(of: VolumeID)
@@ -34,11 +33,22 @@ struct AdoptionPlan: Sendable {
         var wish: Request?
     }
 
+    /// The findings of the server that sees the repository.
+    struct Content {
+        let survey: RepositorySurvey
+        var descriptions: [String: String] = [:]
+        /// This repository, and then the others that can have disks of its machines.
+        var oracle: [OracleSurvey] = []
+    }
+
     private(set) var steps: [Step] = []
     private let repository: Repository
     private let group: GroupReference?
+    private let commands: OracleCommands
+    private var networks = AdoptedNetworks()
 
-    init(of repository: Repository, for group: GroupReference?) {
+    init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
+        commands = OracleCommands(repository: repository.id, group: group, review: review)
         self.repository = repository
         self.group = group
     }
@@ -62,25 +72,29 @@ struct AdoptionPlan: Sendable {
     }
 
     /// Adds everything that a pool or Oracle VM has made.
-    ///
-    /// - Parameter texts: the files of Oracle VM, by their paths.
-    mutating func add(_ survey: RepositorySurvey, _ texts: [String: String], _ descriptions: [String: String], _ state: PoolView) {
+    mutating func add(_ content: Content, _ mappings: [NetworkMappingRequest], _ state: PoolView) throws(APIRefusal) {
+        let survey = content.survey
         for file in survey.files where file.label != nil { leaveOutIfBlocked(file, state) }
         // A description is newer than the vm.cfg that Oracle VM has left.
         var present = OracleRepository.Present(of: repository, state)
-        for object in DescribedObject.all(in: repository, survey.files, descriptions, for: group, state, &present) {
+        for object in DescribedObject.all(in: repository, survey.files, content.descriptions, for: group, state, &present) {
             add(object.word, object.source, object.name, .described(object))
             steps[steps.count - 1].document.notes += object.notes
         }
         let described = steps.count
+        let stores = content.oracle.map { $0.store(with: $0.repository.id == repository.id ? present : .init(of: $0.repository, state)) }
         let found = OracleRepository(
-            files: survey.files.map { .init(path: $0.file, bytes: $0.bytes) }, configurations: texts, location: repository.place.location,
-            identity: repository.place.identity.description, present: present)
+            files: content.oracle.first?.files ?? [], configurations: content.oracle.first?.texts ?? [:],
+            location: repository.place.location, identity: repository.place.identity.description, present: present, stores: stores)
+        networks = try AdoptedNetworks(mappings, for: found.machines + found.templates, state)
         for image in found.images { add(image, .iso, .iso) }
-        for disk in found.sharedDisks { add(disk, .disk, .disk) }
-        for template in found.templates { add(template, .template, .template(template)) }
+        for disk in found.sharedDisks {
+            let home = state.repositories.first { $0.name.text == disk.repository }
+            add(.disk, home?.place.path(of: disk.file.path) ?? disk.file.path, disk.name, disk.isPresent ? nil : .volume(disk, .disk))
+        }
+        for template in found.templates { add(template, .template, state) }
         for machine in found.machines {
-            add(machine, .machine, .machine(machine))
+            add(machine, .machine, state)
             // The pool may have lost a disk of a machine that it has, for example because its file was missing for a while.
             if machine.isPresent { for disk in machine.disks where !disk.isPresent { add(disk, .disk, .disk) } }
         }
@@ -127,12 +141,18 @@ struct AdoptionPlan: Sendable {
         add(word, volume.file.path, volume.name, volume.isPresent ? nil : .volume(volume, kind))
     }
 
-    private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ wish: Request) {
-        add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
-        guard machine.isPublic, !machine.isPresent else { return }
-        let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
-        steps[steps.count - 1].document.notes.append(
-            "This virtual machine was public in Oracle VM, but is not public in this pool. \(advice)")
+    private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ state: PoolView) {
+        guard !machine.isPresent else { return add(word, machine.folder, machine.name, nil) }
+        var machine = machine
+        networks.connect(&machine)
+        guard machine.obstacles.isEmpty else { return leaveOut(word, machine.folder, machine.name, machine.obstacles) }
+        do throws(APIRefusal) {
+            let (command, notes) = word == .template ? try commands.template(machine, state) : try commands.machine(machine, state)
+            add(word, machine.folder, machine.name, .prepared(command))
+            steps[steps.count - 1].document.notes = machine.notes + notes
+        } catch {
+            leaveOut(word, machine.folder, machine.name, ["\(machine.name): \(error.problem.whole)"])
+        }
     }
 
     private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Request?) {
@@ -141,9 +161,11 @@ struct AdoptionPlan: Sendable {
             Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status.rawValue), wish: wish))
     }
 
-    private mutating func leaveOut(_ path: String, _ cause: String) {
+    private mutating func leaveOut(_ path: String, _ cause: String) { leaveOut(.file, path, nil, [cause]) }
+
+    private mutating func leaveOut(_ kind: AdoptedKindWord, _ source: String, _ name: String?, _ causes: [String]) {
         let status = AdoptionStatusWord.leftOut.rawValue
-        steps.append(Step(document: .init(kind: AdoptedKindWord.file.rawValue, source: path, status: status, notes: [cause]), wish: nil))
+        steps.append(Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status, notes: causes), wish: nil))
     }
 
     /// Adds each problem to the object that it is about. A problem without an object is the reason why a file is left out.
@@ -154,7 +176,8 @@ struct AdoptionPlan: Sendable {
             if let place = places[problem.path] ?? places[folder] {
                 steps[place].document.notes.append(problem.message)
             } else {
-                leaveOut(problem.path, problem.message)
+                let isMachine = problem.path.hasPrefix("VirtualMachines/") && problem.path == "\(folder)/vm.cfg"
+                leaveOut(isMachine ? .machine : .file, problem.path, nil, [problem.message])
             }
         }
     }
@@ -162,7 +185,8 @@ struct AdoptionPlan: Sendable {
     // MARK: Carrying out
 
     var document: AdoptionDocument {
-        AdoptionDocument(objects: steps.map(\.document), remaining: steps.count { $0.document.status == AdoptionStatusWord.new.rawValue })
+        let remaining = steps.count { $0.document.status == AdoptionStatusWord.new.rawValue }
+        return AdoptionDocument(objects: steps.map(\.document), remaining: remaining, bridges: networks.documents)
     }
 
     /// - Parameter task: the task that checks the files. Nil if the object has none.
@@ -173,49 +197,17 @@ struct AdoptionPlan: Sendable {
 
     mutating func refused(_ step: Int, because cause: String) {
         steps[step].document.status = AdoptionStatusWord.leftOut.rawValue
-        steps[step].document.notes.append(cause)
+        steps[step].document.notes.append("\(steps[step].document.name ?? steps[step].document.source): \(cause)")
     }
 
     /// Returns the command for a new object.
-    func command(for wish: Request, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
+    func command(for wish: Request) throws(APIRefusal) -> PoolCommand {
         switch wish {
-        case .described(let object): return try object.command(review)
+        case .described(let object): return try object.command(commands.review)
         case .file(let volume): return .volume(.numbered(volume), .adoptFile)
-        case .volume(let volume, let kind): return .createVolume(try definition(of: volume, kind))
-        case .template(let template):
-            // As in every template, the identity of the original and its media are left out.
-            var settings = template.settings.copied(as: template.name)
-            for index in settings.disks.indices where settings.disks[index].isCDROM { settings.disks[index].target = "" }
-            let text = settings.canonicalText()
-            let read = try MachineReading(text, named: template.name)
-            return .createTemplate(
-                TemplateDefinition(
-                    name: read.name, configuration: text, requirements: read.requirements,
-                    volumes: try definitions(of: template.disks, .templateDisk), group: group,
-                    hostSettings: review.hostSettings(of: read.configuration)))
-        case .machine(let machine):
-            let read = try MachineReading(machine.text, named: machine.name)
-            return .createMachine(
-                MachineDefinition(
-                    name: read.name, uuid: read.uuid, configuration: machine.text, requirements: read.requirements, preferredServers: [],
-                    configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
-                    volumes: try definitions(of: machine.disks, .disk)))
+        case .volume(let volume, let kind): return .createVolume(try commands.definition(of: volume, kind))
+        case .prepared(let command): return command
         }
-    }
-
-    private func definitions(of disks: [OracleRepository.Volume], _ kind: VolumeKind) throws(APIRefusal) -> [VolumeDefinition] {
-        var definitions: [VolumeDefinition] = []
-        // The next run adopts further disks one by one.
-        for disk in disks.filter({ !$0.isPresent }).prefix(PoolLimits.volumesPerCommand) {
-            definitions.append(try definition(of: disk, kind))
-        }
-        return definitions
-    }
-
-    private func definition(of volume: OracleRepository.Volume, _ kind: VolumeKind) throws(APIRefusal) -> VolumeDefinition {
-        VolumeDefinition(
-            name: try VolumeReading.name(volume.name), kind: kind, repository: .numbered(repository.id),
-            origin: .adopted(file: volume.file.path), group: group)
     }
 }
 

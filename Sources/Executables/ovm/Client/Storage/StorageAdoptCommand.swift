@@ -11,24 +11,28 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             pool, run `ovm storage add PATH --take-over`, and then this command. It also brings back what the pool has forgotten after \
             `ovm pool recover` or `ovm storage rm`.
 
-            It also reads a repository of Oracle VM 2.x. First shut down the repository's virtual machines in Oracle VM. \
-            Then add the repository's folder to the pool, for example with `ovm storage add /OVS`. \
-            The pool then lists the repository under the name "OVS".
+            It also reads a repository of Oracle VM 2.x or 3. First shut down the repository's virtual machines in Oracle VM. \
+            Then add the folder of each repository to the pool, for example with `ovm storage add /OVS` for 2.x, or with \
+            `ovm storage add /OVS/Repositories/ID --name old` for 3.
 
             Adopting registers the repository's contents in the pool. No files are moved or copied. The Oracle VM folders are adopted as \
             follows:
 
-              running_pool, publish_pool  virtual machines
-              seed_pool                   templates
-              iso_pool                    ISO files
-              sharedDisk                  disks
+              running_pool, publish_pool, VirtualMachines  virtual machines
+              seed_pool, Templates                         templates
+              iso_pool, ISOs                               ISO files
+              sharedDisk, VirtualDisks                     disks
 
             The virtual machines keep their UUIDs and MAC addresses. They stay off until you start them. If you run the command again, it \
             skips everything that is already adopted.
 
+            A machine is left out while the pool has no network with the name of its bridge. --dry-run lists these bridges, and \
+            --map-network replaces them. The exit status is 1 if a machine or a template was left out.
+
               ovm storage adopt OVS --dry-run
               ovm storage adopt OVS
               ovm storage adopt OVS --group shop
+              ovm storage adopt old --map-network 10aabbccdd=shop
               ovm storage adopt OVS --file disks/ledger.img
             """)
 
@@ -44,10 +48,12 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     var group: String?
     @Option(help: ArgumentHelp("Adopt only this raw disk or ISO file, whoever has made it.", valueName: "path"))
     var file: String?
+    @OptionGroup var networks: NetworkMapOption
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let request = AdoptRepositoryRequest(dryRun: dryRun ? true : nil, group: group, file: file)
+            let request = AdoptRepositoryRequest(
+                dryRun: dryRun ? true : nil, group: group, file: file, networks: networks.mappings.isEmpty ? nil : networks.mappings)
             var adoption = try await client.adoptRepository(name, request)
             while !dryRun, adoption.remaining > 0 {
                 let before = adoption.remaining
@@ -56,13 +62,14 @@ struct StorageAdoptCommand: AsyncParsableCommand {
                 guard adoption.remaining < before else { break }
             }
             let failed = wait.noWait ? 0 : try await failures(of: adoption.objects.compactMap(\.task), client)
-            try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
+            try console.show(adoption) { AdoptionText.text(of: adoption, in: name, after: request) }
             if file != nil, adoption.objects.contains(where: { $0.status == "left-out" }) { throw ExitCode(1) }
             guard failed == 0 else {
                 Console.complain(
                     "The repository was only partly adopted, because \(failed) of the tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
+            if !dryRun, adoption.objects.contains(where: { $0.status == "left-out" && $0.kind != "file" }) { throw ExitCode(1) }
         }
     }
 

@@ -1,0 +1,53 @@
+import AgentPorts
+import FoundationEssentials
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// The files that Oracle VM has left in a repository, with the texts that explain them.
+struct OracleSurvey: Sendable {
+    /// An entry of `.ovsmeta`. Oracle does not document the file, so an entry of another form has no name.
+    private struct Label: Decodable {
+        private enum CodingKeys: String, CodingKey { case name = "SIMPLE_NAME" }
+
+        let name: String?
+
+        init(from decoder: any Decoder) {
+            do { name = try decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .name) } catch { name = nil }
+        }
+    }
+
+    let repository: Repository
+    let files: [OracleRepository.File]
+    let texts: [String: String]
+
+    init(of repository: Repository, _ survey: RepositorySurvey, _ volumes: any VolumePort) async throws(VolumeError) {
+        self.repository = repository
+        files = survey.files.map { OracleRepository.File(path: $0.file, bytes: $0.bytes) }
+        texts = try await volumes.texts(of: OracleRepository.textPaths(in: files), in: repository.place)
+    }
+
+    /// Reads the other repositories of Oracle VM 3 that a server sees. Machines can have disks in them.
+    func others(seenBy server: ServerID, _ state: PoolView, _ volumes: any VolumePort) async throws(VolumeError) -> [OracleSurvey] {
+        guard OracleStore.isFound(in: files) else { return [] }
+        var others: [OracleSurvey] = []
+        for other in state.repositories where other.id != repository.id && other.place.kind == .folder {
+            guard state.servers(seeing: other).contains(where: { $0.id == server }) else { continue }
+            let identity = try await volumes.texts(of: [OracleRepository.identityFile], in: other.place)[OracleRepository.identityFile]
+            guard OracleStore.isPossible(at: other.place.location, identity: identity) else { continue }
+            others.append(try await OracleSurvey(of: other, volumes.survey(of: other.place), volumes))
+        }
+        return others
+    }
+
+    func store(with present: OracleRepository.Present) -> OracleStore {
+        OracleStore(
+            name: repository.name.text, location: repository.place.location, files: files, texts: texts, labels: labels, present: present)
+    }
+
+    /// The names are only a help, so a damaged file has none.
+    private var labels: [String: String] {
+        guard let text = texts[OracleStore.labelFile] else { return [:] }
+        do { return try JSONDecoder().decode([String: Label].self, from: Data(text.utf8)).compactMapValues(\.name) } catch { return [:] }
+    }
+}
