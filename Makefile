@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-backup-xen test-moves test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-backups test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-halted test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-xen-uefi test-storage test-backup-xen test-moves test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-backups test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-halted test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -102,6 +102,12 @@ test-xen-hvm: release ## Test an HVM machine on real Xen (RESTRICTED=0 PICTURE=h
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/hvm.sh $(OVM) $(or $(PICTURE),.build/hvm-screen.png)
+
+test-xen-uefi: release ## Import a UEFI machine from an OVA, and boot it on real Xen
+	Deploy/install-packages.sh laboratory
+	Deploy/install-packages.sh uefi
+	Tests/XenLab/build-image.sh
+	Tests/XenLab/uefi.sh $(OVM)
 
 .PHONY: test-fencing
 test-fencing: release ## Test high availability on three emulated Xen servers with systemd and NFS, 45 minutes (PARTS='power both')

@@ -6,6 +6,8 @@ set -euo pipefail
 purpose=${1:-build}
 # What the compiler needs. libxen-dev has the headers of libxl.
 program=(libssl-dev libsqlite3-dev zlib1g-dev libxen-dev pkg-config)
+# What make-firmware.sh needs.
+firmware=(nasm acpica-tools uuid-dev gcc g++ make patch xz-utils python3 debian-archive-keyring)
 case $purpose in
   program) packages=("${program[@]}") ;;
   # For `make demo`, which makes a backup.
@@ -26,7 +28,10 @@ case $purpose in
   # For `make test-model`. Spin writes a C program for each check.
   model) packages=(spin gcc libc6-dev) ;;
   # For `make package`. mmdebstrap fetches the Xen headers of the other release.
-  package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap debian-archive-keyring) ;;
+  package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap "${firmware[@]}") ;;
+  firmware) packages=("${firmware[@]}") ;;
+  # For `make test-xen-uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
+  uefi) packages=("${firmware[@]}" grub-efi-amd64-bin mtools fdisk xorriso qemu-utils) ;;
   # For Tests/Server. grub-pc-bin has only files: it does not change how this computer boots.
   servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
   # For `make test-cloud-init`.
@@ -44,7 +49,7 @@ case $purpose in
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package servers cloud-init laboratory benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package firmware uefi servers cloud-init laboratory benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

@@ -41,6 +41,20 @@ struct BootTests {
         try GrubImage.require("/boot/vmlinuz") { _ in false }
     }
 
+    @Test("a machine with UEFI needs the firmware of the package", arguments: ["firmware = 'uefi'", "firmware = 'ovmf'", "bios = 'ovmf'"])
+    func needsFirmware(_ line: String) throws {
+        let hardware = try plan(line, .hvm).hardware
+
+        #expect(hardware?.systemFirmwarePath == UEFIFirmware.path)
+        #expect(throws: XenRefusal.self) { try UEFIFirmware.require(hardware) { _ in false } }
+        try UEFIFirmware.require(hardware) { $0 == UEFIFirmware.path }
+    }
+
+    @Test("other machines start without that firmware", arguments: ["", "bios = 'seabios'", "bios = 'ovmf'; bios_path_override = '/b'"])
+    func needsNoFirmware(_ line: String) throws {
+        try UEFIFirmware.require(plan(line, .hvm).hardware) { _ in false }
+    }
+
     @Test("an hvm machine has physical interrupts in every release, so that it can migrate from an older one")
     func keepsInterrupts() throws {
         let json = try #require(

@@ -83,6 +83,7 @@ struct FormTests {
         Form("boot = 'dcn'", "b_info/type.hvm/boot", "dcn"),
         Form("bios = 'ovmf'", "b_info/type.hvm/bios", "ovmf"),
         Form("firmware = 'uefi'", "b_info/type.hvm/bios", "ovmf"),
+        Form("firmware = 'uefi'", "b_info/type.hvm/system_firmware", "/usr/lib/ovm/uefi.fd"),
         Form("firmware = '/my/hvmloader'", "b_info/type.hvm/firmware", "/my/hvmloader"),
         Form("bios_path_override = '/b'", "b_info/type.hvm/system_firmware", "/b"),
         Form("kernel = '/vmlinuz'; ramdisk = '/r'", "b_info/kernel", "/vmlinuz"),

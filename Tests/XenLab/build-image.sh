@@ -17,7 +17,7 @@ set -euo pipefail
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
-  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu)
+  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -244,6 +244,10 @@ done
 
 into=$work/tools
 for program in /usr/bin/{restic,ssh,setpriv,nice,env,unshare,mount,qemu-img,qemu-nbd} /usr/sbin/{thin_delta,nbd-client}; do copy $program; done
+# For the sandbox of an import.
+for program in /usr/bin/{bwrap,choom,prlimit}; do copy $program; done
+install -D "$into/usr/bin/bwrap" "$into/usr/libexec/bwrap"
+install -m 755 "$lab/Domain-0/bwrap" "$into/usr/bin/"
 mkdir -p "$into/usr/lib/x86_64-linux-gnu"
 # The kernel loads the targets of the device mapper through this path.
 ln -s ../bin/busybox "$into/usr/sbin/modprobe"

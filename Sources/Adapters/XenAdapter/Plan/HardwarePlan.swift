@@ -80,6 +80,7 @@ package struct HardwarePlan: Hashable, Sendable {
         smbiosPath = keys.text("smbios_firmware")
         acpiPath = keys.text("acpi_firmware")
         if let text = keys.text("firmware") { useFirmware(text) }
+        if firmware == .ovmf, systemFirmwarePath == nil { systemFirmwarePath = UEFIFirmware.path }
     }
 
     /// Reads `firmware`, a short form of `bios` or `firmware_override`.

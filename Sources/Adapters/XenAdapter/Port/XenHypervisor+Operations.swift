@@ -115,8 +115,11 @@ extension XenHypervisor {
         }
         try HotplugScript.serve(&plan.disks, what)
         do throws(XenRefusal) {
-            // A guest that resumes or migrates has its kernel in its memory.
-            if stream == nil, specification.savedState == nil { try GrubImage.require(plan.boot.kernel) }
+            // A guest that resumes or migrates has its kernel and its firmware in its memory.
+            if stream == nil, specification.savedState == nil {
+                try GrubImage.require(plan.boot.kernel)
+                try UEFIFirmware.require(plan.hardware)
+            }
             let topology = plan.processors.hard == nil && plan.processors.soft == nil ? XenTopology(nodes: []) : try self.topology(context)
             configuration = try LibxlDomainConfiguration(
                 plan, ownership: specification.ownership, topology: topology, library: library)
