@@ -50,6 +50,8 @@ server_files() {
   for unit in ovm-agent ovm-guests ovm-lease-holder; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
   put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
   Deploy/make-firmware.sh "$root/usr/lib/ovm/uefi.fd"
+  # The firmware begins with an ELF header, so lintian takes it for a program.
+  echo 'ovm: statically-linked-binary [usr/lib/ovm/uefi.fd]' | put usr/share/lintian/overrides/ovm
   # After 55-dm.rules, and before the rules that read its flags.
   put usr/lib/udev/rules.d/55-ovm.rules <Deploy/debian/ovm.rules
   put usr/lib/systemd/system/xen.service.d/ovm.conf <Deploy/debian/xen.conf
