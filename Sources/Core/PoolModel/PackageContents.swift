@@ -96,7 +96,7 @@ package struct PackagedMachine: Hashable, Sendable {
     /// The name of the member in each CD drive. An empty drive has an empty name.
     package var drives: [String] = []
     package var omissions: [ImportOmission] = []
-    /// The vm.cfg of an Oracle template, without disks and interfaces. Empty for all other packages.
+    /// The harmless part of an Oracle template's vm.cfg. Its disks have devices, but no true paths. Empty for all other packages.
     package var configuration = ""
 
     package init(name: String, memory: Mebibytes = .zero, virtualCPUs: Int = 0) {

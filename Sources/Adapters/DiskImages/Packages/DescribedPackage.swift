@@ -29,7 +29,7 @@ struct PackageImage {
     init(emptyOf size: Int64) {
         content = .raw
         bytes = nil
-        statedSize = (min(size, JoinedBytes.longest) + 0xF_FFFF) >> 20 << 20
+        statedSize = (min(size, JoinedBytes.longest) + 0xF_FFFF) & ~0xF_FFFF
     }
 }
 

@@ -55,19 +55,20 @@ struct PackageReader {
         }
         let package: DescribedPackage
         if try content.has(Array(XVAArchive.descriptorName.utf8) + [0], at: 0) {
-            package = try XVAArchive.read(content, while: isWanted, isSound: isChecked ? Self.isSound : nil)
+            var isSound: (([UInt8], String) -> Bool)?
+            if isChecked { isSound = Self.isSound }
+            package = try XVAArchive.read(content, while: isWanted, isSound: isSound)
+            _ = try stream?.measure()
         } else {
-            package = try describe(try TarArchive(content), isChecked: isChecked) { () throws(VolumeError) in _ = try stream?.measure() }
+            let archive = try TarArchive(content)
+            // The decompressor finishes before any reader goes back.
+            _ = try stream?.measure()
+            package = try describe(archive, isChecked: isChecked)
         }
-        _ = try stream?.measure()
         return package
     }
 
-    /// - Parameter finish: reads the rest of a compressed archive, before any reader goes back.
-    private func describe(
-        _ archive: TarArchive, isChecked: Bool, finish: () throws(VolumeError) -> Void
-    ) throws(VolumeError) -> DescribedPackage {
-        try finish()
+    private func describe(_ archive: TarArchive, isChecked: Bool) throws(VolumeError) -> DescribedPackage {
         guard let (descriptor, format) = try DescriptorFormat.choose(among: archive.files.map(\.name), in: file.name),
             let found = archive.file(descriptor)
         else {

@@ -1,7 +1,7 @@
 import AgentPorts
 import CLinuxFiles
 import Glibc
-import ServerEnvironment
+import SystemBasics
 
 /// The content of a compressed file. A program in the sandbox decompresses it, and nothing is stored.
 ///
