@@ -82,7 +82,7 @@ struct FormatTests {
         ] as [(Int, UInt8, String)] {
             var bytes = sound
             bytes[offset] = value
-            let text = await refusal { () throws(VolumeError) in _ = try PackageReader.contents(of: ForeignBytes(bytes)) }
+            let text = await refusal { () throws(VolumeError) in _ = try PackageReader(of: ForeignBytes(bytes)).contents() }
             #expect(text?.hasPrefix("disk \(message)") == true, "\(text ?? "accepted")")
         }
     }
@@ -98,7 +98,7 @@ struct FormatTests {
         vhdx[metadata + Int(Fields(bytes: vhdx, order: .little).number(at: metadata + 48, as: UInt32.self)) + 4] |= 2
 
         for (bytes, message) in [(dynamic, "VHD"), (vhdx, "VHDX")] {
-            let text = await refusal { () throws(VolumeError) in _ = try PackageReader.contents(of: ForeignBytes(bytes)) }
+            let text = await refusal { () throws(VolumeError) in _ = try PackageReader(of: ForeignBytes(bytes)).contents() }
             #expect(text?.hasPrefix("disk depends on a parent \(message) file. Merge") == true, "\(text ?? "accepted")")
         }
     }
@@ -106,7 +106,7 @@ struct FormatTests {
     @Test(
         "other files are refused with a command that helps",
         arguments: [
-            ([0x1F, 0x8B, 8], "is compressed with gzip. Decompress it with `gunzip"),
+            ([0x1F, 0x8B, 8], "cannot be decompressed, and is probably incomplete or damaged. Check it with `gzip -t`"),
             ([0xFD] + Array("7zXZ".utf8), "is compressed with xz. Decompress it with `unxz"),
             (Array("PK".utf8) + [3, 4], "is a ZIP file. Unpack it with `unzip"),
             ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it with `ovm iso upload`"),
@@ -118,7 +118,7 @@ struct FormatTests {
             ([], "is not a valid disk image"),
         ] as [([UInt8], String)])
     func advises(bytes: [UInt8], message: String) async {
-        let text = await refusal { () throws(VolumeError) in _ = try PackageReader.contents(of: ForeignBytes(bytes)) }
+        let text = await refusal { () throws(VolumeError) in _ = try PackageReader(of: ForeignBytes(bytes)).contents() }
 
         #expect(text?.hasPrefix("disk \(message)") == true, "\(text ?? "accepted")")
     }

@@ -63,9 +63,10 @@ struct HostileImageTests {
         for round in 0..<rounds {
             let image = altered(images[round % images.count], &random)
             do throws(VolumeError) {
-                let contents = try PackageReader.contents(of: ForeignBytes(image))
+                let contents = try PackageReader(of: ForeignBytes(image)).contents()
                 #expect(
-                    contents.members.allSatisfy { $0.offset + $0.length <= image.count && $0.size > .zero }, "seed \(seed), round \(round)")
+                    contents.members.map(\.record).allSatisfy { $0.offset + $0.length <= image.count && $0.size > .zero },
+                    "seed \(seed), round \(round)")
             } catch { refused += 1 }
         }
 

@@ -1,6 +1,7 @@
 import APIDocuments
 import Foundation
 import PoolModel
+import PoolStateMachine
 import Testing
 import VMConfigFile
 
