@@ -114,6 +114,13 @@ struct DescriptorTests {
         #expect(Set(machine.omissions) == expected)
     }
 
+    @Test("several machines have different names, and only their own disks")
+    func readsSeveral() throws {
+        let found = try machines(("</Envelope>", "<VirtualSystem><Name>shop &amp; more</Name></VirtualSystem></Envelope>"))
+
+        #expect(found.map(\.name) == ["shop & more", "shop & more-2"] && found.map(\.disks.count) == [3, 0])
+    }
+
     @Test("a collection with one machine, an empty parentRef and the sections of OVF 0.9 give the same machine")
     func readsVariants() throws {
         let variants = [
@@ -132,7 +139,6 @@ struct DescriptorTests {
     @Test(
         "descriptions that cannot become one machine are refused",
         arguments: [
-            ("<VirtualSystem ovf:id=\"vm\">", "<VirtualSystem/><VirtualSystem ovf:id=\"vm\">", "describes 2 virtual machines"),
             ("ovf:fileRef=\"file1\"", "ovf:fileRef=\"file1\" ovf:parentRef=\"x\"", "vmdisk1 as a snapshot"),
             ("ovf:id=\"file1\"", "ovf:id=\"file9\"", "does not name the file of the disk vmdisk1"),
             ("ovf:diskId=\"vmdisk1\"", "ovf:diskId=\"x\"", "does not describe it"),

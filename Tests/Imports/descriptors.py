@@ -17,13 +17,14 @@ import tarfile
 import tempfile
 import urllib.parse
 from xml.etree import ElementTree
+from xml.parsers import expat
 
 MIB = 1 << 20
 CD = bytes(0x8001) + b"CD001" + bytes(2042)
 
 
 def local(name):
-    return name.split("}")[-1]
+    return name.split(":")[-1]
 
 
 def attribute(element, name, default=None):
@@ -40,8 +41,13 @@ def in_bytes(number, unit):
 
 
 def read_ovf(data):
-    """Returns the files of the package with their sizes, and the machine in its default size."""
-    root = ElementTree.fromstring(data)
+    """Returns the files of the package with their sizes, and its first machine in the default size."""
+    # Some descriptors forget to declare a prefix, so this parser knows no namespaces.
+    builder, parser = ElementTree.TreeBuilder(), expat.ParserCreate()
+    parser.StartElementHandler, parser.EndElementHandler, parser.CharacterDataHandler = builder.start, builder.end, builder.data
+    parser.Parse(data, True)
+    root = builder.close()
+    systems = named(root, "VirtualSystem")
     options = [o for section in named(root, "DeploymentOptionSection") for o in named(section, "Configuration")]
     size = next((attribute(o, "id") for o in [o for o in options if attribute(o, "default") == "true"] + options), None)
 
@@ -61,7 +67,7 @@ def read_ovf(data):
     disks = {attribute(d, "diskId"): d for d in named(root, "Disk")}
     sizes = {attribute(d, "fileRef"): capacity(d) for d in disks.values()}
     files = {attribute(f, "href", ""): sizes.get(attribute(f, "id")) for f in named(root, "File")}
-    hardware = named(root, "VirtualHardwareSection")[:1]
+    hardware = [section for system in systems[:1] for section in named(system, "VirtualHardwareSection")[:1]]
     items = {}
     for place, element in enumerate(e for section in hardware for e in section if local(e.tag).endswith("Item")):
         fields = {local(field.tag).lower(): (field.text or "").strip() for field in element}
@@ -81,7 +87,7 @@ def read_ovf(data):
     return files, lambda: {
         "memoryMiB": next((amount({"allocationunits": "megabytes"} | m) for m in reversed(of("4")) if "virtualquantity" in m), 0) or 1024,
         "virtualCPUs": next((int(c["virtualquantity"]) for c in reversed(of("3")) if "virtualquantity" in c), 0) or 1,
-        "disks": sorted([capacity(disks[name]) for name in (used if of("17", "31") else disks)] + empty),
+        "disks": sorted([capacity(disks[name]) for name in (used if of("17", "31") or len(systems) > 1 else disks)] + empty),
         "media": sum("/file/" in c.get("hostresource", "") for c in of("15", "16")),
         "networks": [n.get("connection") or "unnamed" for n in of("10")],
         "macs": [n["address"].lower() for n in of("10") if n.get("address")] or None,
@@ -107,7 +113,8 @@ def read_vmx(data):
 
 def pack(descriptor, files, folder):
     with tarfile.open(folder / "machine.ova", "w") as archive:
-        contents = {f"machine{descriptor.suffix}": descriptor.read_bytes()}
+        # The lengths in the descriptor are those of the real disks.
+        contents = {f"machine{descriptor.suffix}": re.sub(rb' ovf:size="\d+"', b"", descriptor.read_bytes())}
         for reference, size in files.items():
             image = folder / f"{size}.qcow2"
             if size and not image.exists():
@@ -124,7 +131,7 @@ def pack(descriptor, files, folder):
 def judge(descriptor, folder, ovm):
     try:
         files, expected = (read_vmx if descriptor.suffix == ".vmx" else read_ovf)(descriptor.read_bytes())
-    except ElementTree.ParseError:
+    except expat.ExpatError:
         files, expected = {}, lambda: {"XML": "broken"}
     pack(descriptor, files, folder)
     result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "-o", "json")

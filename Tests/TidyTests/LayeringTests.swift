@@ -50,6 +50,8 @@ struct LayeringTests {
             "OpenSSLTransport", "APIClient", "APIDocuments", "PoolModel", "PoolMessages", "UnixSignals", "Glibc", "Dispatch",
             // A console is a stream here and there alike; of the agent's ports a client knows that one alone.
             "ConsoleStreams", "AgentPorts",
+            // A client finds the disks beside a descriptor with the same readers as a server.
+            "DiskImages",
         ]
         let others = [
             "LogStore", "PeerPort", "HypervisorPort", "PoolGateway", "PoolArchive", "ConsolePort", "ConsoleGateway", "ClockPort",

@@ -102,6 +102,21 @@ struct ImportRouteTests {
         #expect(await scene.gateway.state.appliedIndex == before)
     }
 
+    @Test("a package with several machines needs a choice")
+    func choosesMachine() async throws {
+        let machines = ["web", "db"].map { PackagedMachine(name: $0, memory: Mebibytes(64), virtualCPUs: 1) }
+        try await storage.make(
+            #"{"name": "two.ova", "kind": "package", "upload": {"bytes": 100}}"#,
+            StorageFindings(size: Mebibytes(1), contents: PackageContents(members: [], machines: machines)))
+
+        var statuses: [Int] = []
+        for choice in ["", #", "machine": "mail""#, #", "machine": "db""#] {
+            statuses.append(Int(try await scene.send("POST", "/v1/imports", #"{"package": "two.ova"\#(choice)}"#).status))
+        }
+
+        #expect(try await settings(of: "db").disks.isEmpty && statuses == [409, 400, 200])
+    }
+
     @Test("a template has no identity, and its CD becomes an ISO file")
     func makesTemplate() async throws {
         let answer = try await scene.send("POST", "/v1/templates", #"{"name": "erp", "fromPackage": "erp.ova", \#(Self.mapping)}"#)

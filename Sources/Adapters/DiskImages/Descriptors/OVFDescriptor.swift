@@ -18,29 +18,42 @@ struct OVFDescriptor {
     /// The envelope, the collections around the machine, and the machine.
     private let levels: [XMLElement]
     private let system: XMLElement
+    /// Whether the package has no other machine.
+    private let isAlone: Bool
     private let hardware: XMLElement
     private let files: [String: XMLElement]
     private let disks: [XMLElement]
 
-    static func read(_ folder: PackageFolder) throws(VolumeError) -> DescribedPackage { try OVFDescriptor(folder).package() }
-
-    private init(_ folder: PackageFolder) throws(VolumeError) {
-        self.folder = folder
+    static func read(_ folder: PackageFolder) throws(VolumeError) -> DescribedPackage {
         let envelope = try XMLReader.read(folder.descriptor)
-        guard envelope.name == "Envelope" else { throw folder.descriptor.refusal("is not an OVF document", Self.advice) }
-        let found = Self.systems(in: envelope)
-        guard let levels = found.first, let system = levels.last else {
-            throw folder.descriptor.refusal("describes no virtual machine", Self.advice)
+        guard envelope.name == "Envelope" else { throw folder.descriptor.refusal("is not an OVF document", advice) }
+        let systems = systems(in: envelope)
+        guard !systems.isEmpty else { throw folder.descriptor.refusal("describes no virtual machine", advice) }
+        let options = envelope.sections("DeploymentOptionSection").flatMap { $0.children("Configuration") }
+        let sizes = (options.filter { $0.isOn("default") } + options.filter { !$0.isOn("default") }).compactMap { $0.attributes["id"] }
+        var package = DescribedPackage(of: folder.descriptor)
+        var unused = envelope.sections("DiskSection").flatMap { $0.children("Disk") }.compactMap { $0.attributes["diskId"] }
+        for (place, levels) in systems.enumerated() {
+            let reader = try OVFDescriptor(levels, isAlone: systems.count == 1, folder)
+            var machine = reader.commonParts()
+            // A request chooses a machine by its name.
+            machine.name = PlainText.stored(machine.name, bytes: 200)
+            if package.machines.contains(where: { $0.name == machine.name }) { machine.name += "-\(place + 1)" }
+            for size in sizes.isEmpty ? [""] : sizes {
+                machine.size = size
+                unused.removeAll(where: Set(try reader.add(machine, to: &package)).contains)
+            }
         }
-        guard found.count == 1 else {
-            throw folder.descriptor.refusal(
-                "describes \(found.count) virtual machines, and an import makes one", "Export each machine separately.")
-        }
-        (self.levels, self.system) = (levels, system)
+        package.omit(unused.map { ImportOmission(.unusedDisk, $0) })
+        return package
+    }
+
+    private init(_ levels: [XMLElement], isAlone: Bool, _ folder: PackageFolder) throws(VolumeError) {
+        (self.folder, self.levels, self.isAlone, system) = (folder, levels, isAlone, levels[levels.count - 1])
         let sections = system.sections("VirtualHardwareSection")
         let forXen = sections.first { $0.child("System")?.value("VirtualSystemType")?.lowercased().contains("xen") == true }
         hardware = forXen ?? sections.first ?? XMLElement(name: "", attributes: [:])
-        let listed = envelope.child("References")?.children("File") ?? []
+        let listed = levels[0].child("References")?.children("File") ?? []
         files = Dictionary(listed.map { ($0.attributes["id"] ?? "", $0) }) { first, _ in first }
         disks = levels.flatMap { $0.sections("DiskSection") }.flatMap { $0.children("Disk") }
         guard max(hardware.children.count, disks.count) <= Self.mostItems else {
@@ -53,27 +66,20 @@ struct OVFDescriptor {
 
     /// Each machine, behind the elements around it.
     private static func systems(in element: XMLElement) -> [[XMLElement]] {
-        (element.sections("VirtualSystem").map { [$0] } + element.sections("VirtualSystemCollection").flatMap(systems)).map { [element] + $0 }
+        (element.sections("VirtualSystem").map { [$0] } + element.sections("VirtualSystemCollection").flatMap(systems)).map {
+            [element] + $0
+        }
     }
 
-    private func package() throws(VolumeError) -> DescribedPackage {
-        let options = levels[0].sections("DeploymentOptionSection").flatMap { $0.children("Configuration") }
-        let sizes = (options.filter { $0.isOn("default") } + options.filter { !$0.isOn("default") }).compactMap { $0.attributes["id"] }
-        var package = DescribedPackage(of: folder.descriptor)
-        var unused = disks.compactMap { $0.attributes["diskId"] }
-        let common = commonParts()
-        for size in sizes.isEmpty ? [""] : sizes {
-            let items = OVFItem.all(in: hardware, size: size)
-            var machine = common
-            machine.size = size
-            try addProcessorsAndMemory(items, to: &machine)
-            let drives = try addDevices(items, to: &machine)
-            let attached = try attachedDisks(items, &machine)
-            unused.removeAll(where: attached.compactMap(\.identifier).contains)
-            try package.add(machine, disks: attached.map(\.image), drives: drives)
-        }
-        package.omit(unused.map { ImportOmission(.unusedDisk, $0) })
-        return package
+    /// Adds the machine in its size. Returns the identifiers of its disks.
+    private func add(_ common: PackagedMachine, to package: inout DescribedPackage) throws(VolumeError) -> [String] {
+        var machine = common
+        let items = OVFItem.all(in: hardware, size: machine.size)
+        try addProcessorsAndMemory(items, to: &machine)
+        let drives = try addDevices(items, to: &machine)
+        let attached = try attachedDisks(items, &machine)
+        try package.add(machine, disks: attached.map(\.image), drives: drives)
+        return attached.compactMap(\.identifier)
     }
 
     // MARK: The machine
@@ -173,14 +179,16 @@ struct OVFDescriptor {
 
     private func disk(_ identifier: String) -> XMLElement? { disks.first { $0.attributes["diskId"] == identifier } }
 
-    /// If the hardware names no disk in any size, all disks of the package count.
+    /// If the hardware names no disk in any size, a single machine has all disks of the package.
     private func attachedDisks(
         _ items: [OVFItem], _ machine: inout PackagedMachine
     ) throws(VolumeError) -> [(identifier: String?, image: PackageImage)] {
-        let first = system.sections("BootOrderSection").filter { $0.attributes["type"] == "disk" }.compactMap { $0.attributes["instanceId"] }
+        let first = system.sections("BootOrderSection").filter { $0.attributes["type"] == "disk" }.compactMap {
+            $0.attributes["instanceId"]
+        }
         let drives = PackagedMachine.inBootOrder(OVFItem.disks(among: items), first: first, by: \.identifier)
         var found: [(identifier: String?, image: PackageImage)] = []
-        guard hardware.children.contains(where: { $0.value("HostResource") != nil }) || !drives.isEmpty else {
+        guard hardware.children.contains(where: { $0.value("HostResource") != nil }) || !drives.isEmpty || !isAlone else {
             for disk in disks { found.append((disk.attributes["diskId"], try image(of: disk, &machine))) }
             return found
         }
@@ -190,7 +198,8 @@ struct OVFDescriptor {
                 if size > 0 { found.append((nil, PackageImage(emptyOf: size))) } else { machine.omit(.disk, drive.label) }
                 continue
             }
-            let identifier = resource.firstRange(of: "/disk/").map { String(resource[$0.upperBound...]) } ?? PackageFolder.lastPart(of: resource)
+            let identifier =
+                resource.firstRange(of: "/disk/").map { String(resource[$0.upperBound...]) } ?? PackageFolder.lastPart(of: resource)
             guard let disk = disk(identifier) else { throw refusal("uses the disk \(PlainText.shown(resource)), but does not describe it") }
             if found.contains(where: { $0.identifier == identifier }) {
                 machine.omit(.device, drive.label)
@@ -225,7 +234,9 @@ struct OVFDescriptor {
     private func resolved(_ text: String, size: String) -> String {
         guard text.hasPrefix("${"), text.hasSuffix("}") else { return text }
         let key = String(text.dropFirst(2).dropLast())
-        let property = levels.reversed().lazy.flatMap { $0.sections("ProductSection") }.flatMap(\.children).first { $0.attributes["key"] == key }
+        let property = levels.reversed().lazy.flatMap { $0.sections("ProductSection") }.flatMap(\.children).first {
+            $0.attributes["key"] == key
+        }
         return (property?.children("Value").last { $0.applies(to: size) } ?? property)?.attributes["value"] ?? ""
     }
 

@@ -21,7 +21,10 @@ struct OVFItem {
     private(set) var isOfSize: Bool
 
     var identifier: String { fields["InstanceID"] ?? fields["InstanceId"] ?? "" }
-    var kind: Kind? { fields["ResourceType"].flatMap { Int($0) }.flatMap(Kind.init) }
+    var kind: Kind? {
+        guard let type = fields["ResourceType"] else { return fields["HostResource"]?.contains("/disk/") == true ? .diskDrive : nil }
+        return Int(type).flatMap(Kind.init)
+    }
     var subtype: String { fields["ResourceSubType"]?.lowercased() ?? "" }
     var quantity: Int64? { number("VirtualQuantity") }
     var label: String {

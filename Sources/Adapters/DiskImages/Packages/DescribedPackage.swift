@@ -63,7 +63,9 @@ struct DescribedPackage {
             }
             machine.disks.append(try add(disk))
         }
-        for drive in drives { machine.drives.append(try drive.map { (file) throws(VolumeError) in try add(PackageImage(.cd, file)) } ?? "") }
+        for drive in drives {
+            machine.drives.append(try drive.map { (file) throws(VolumeError) in try add(PackageImage(.cd, file)) } ?? "")
+        }
         (machine.name, machine.size) = (PlainText.stored(machine.name), PlainText.stored(machine.size))
         machine.summary = PlainText.stored(machine.summary, bytes: PoolLimits.descriptionBytes)
         machine.interfaces = machine.interfaces.map { .init(network: PlainText.stored($0.network), address: $0.address) }
@@ -103,7 +105,7 @@ struct DescribedPackage {
 
     private var tooMany: VolumeError {
         descriptor.refusal(
-            "has more than \(PackagedMachine.mostElements) disks, drives or interfaces, or more than \(PackagedMachine.mostSizes) sizes",
+            "has more than \(PackagedMachine.mostElements) disks, drives or interfaces, or more than \(PackagedMachine.mostSizes) sizes or machines",
             "Export the machine with fewer of them.")
     }
 }

@@ -14,6 +14,7 @@ extension API {
 package struct ImportMachineRequest: APIObject {
     package var package: String
     package var name: String?
+    package var machine: String?
     package var size: String?
     package var networks: [NetworkMappingRequest]?
     package var firmware: String?
@@ -30,6 +31,7 @@ package struct ImportMachineRequest: APIObject {
         [
             Field("package", .volumeName, "The name of the uploaded package."),
             Field("name", .newMachineName, "The name of the machine (default: made from its name in the package)."),
+            Field("machine", "The name of one machine in the package. It is needed only if the package has several."),
             Field("size", "One of the sizes that an appliance offers (default: the default of the appliance)."),
             Field("networks", count: 0...64, "The network of the pool for each network of the package."),
             Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),
@@ -59,6 +61,7 @@ package struct ImportDocument: APIObject {
     package var os: String?
     package var disks: [ImportedDiskDocument] = []
     package var interfaces: [ImportedInterfaceDocument] = []
+    package var machines: [String] = []
     package var size: String?
     package var sizes: [ImportSizeDocument] = []
     package var notes: [String] = []
@@ -78,6 +81,7 @@ package struct ImportDocument: APIObject {
             Field("os", .guestSystem, "The operating system; absent if it is unknown."),
             Field("disks", "The disks and CD drives."),
             Field("interfaces", "The network interfaces."),
+            Field("machines", "The names of all machines in the package. Without a choice, a dry run shows the first one."),
             Field("size", "The chosen size; absent if the package offers no choice."),
             Field("sizes", "The sizes that the package offers, with the default first."),
             Field("notes", "Sentences about everything that is left out or changed."),

@@ -91,6 +91,7 @@ package struct CreateTemplateRequest: APIObject {
     package var fromPackage: String?
     package var domainType: String?
     package var format: String?
+    package var machine: String?
     package var size: String?
     package var networks: [NetworkMappingRequest]?
     package var firmware: String?
@@ -109,6 +110,7 @@ package struct CreateTemplateRequest: APIObject {
                 "domainType", .packageType,
                 "The type of the virtual machines, if the disks are imported (default: from the package, or `hvm`)."),
             Field("format", .words(["raw"]), "`raw` accepts any raw data in the package."),
+            Field("machine", "The name of one machine in the package. It is needed only if the package has several."),
             Field("size", "One of the sizes that the package offers (default: its own default)."),
             Field("networks", count: 0...64, "The network of the pool for each network of the package."),
             Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),

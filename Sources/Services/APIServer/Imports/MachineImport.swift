@@ -34,13 +34,23 @@ struct ImportChoices: Sendable {
 struct MachineImport: Sendable {
     let draft: MachineDraft
     let document: ImportDocument
-    /// The refusal for networks that still need a mapping. The draft lacks their interfaces.
+    /// The refusal for a choice that is still missing: one of several machines, or the mapping of a network.
     let obstacle: APIRefusal?
 
     init(_ choices: ImportChoices, by caller: Caller, _ state: PoolView) throws(APIRefusal) {
         let package = try state.volume(atPath: choices.wanted.package, noun: "uploaded file")
         guard let contents = package.contents else { throw VolumeReading.withoutImages(package) }
-        let machine = try Self.machine(in: contents, named: package.name, size: choices.wanted.size)
+        var names: [String] = []
+        for machine in contents.machines where !names.contains(machine.name) { names.append(machine.name) }
+        let list = names.map(APIRefusal.shown).joined(separator: ", ")
+        let choice = RemedyDocument(text: "Choose one of: \(list).", commandLine: "Choose one with --machine: \(list).")
+        let sizes = contents.machines.filter { $0.name == choices.wanted.machine ?? names.first }
+        if let unknown = choices.wanted.machine, sizes.isEmpty {
+            throw APIRefusal(
+                .badRequest, cause: "The package has no machine \(APIRefusal.shown(unknown)).",
+                remedy: names.isEmpty ? RemedyDocument(text: "It is only a disk image, so omit the machine.") : choice)
+        }
+        let machine = try Self.machine(among: sizes, in: contents, named: package.name, size: choices.wanted.size)
         let name = choices.wanted.name ?? Self.name(from: machine.name) ?? Self.name(from: package.name.text) ?? "imported"
         var notes = ImportNotes()
         if choices.wanted.name == nil, name != machine.name { notes.add("The name \(APIRefusal.shown(machine.name)) becomes \(name).") }
@@ -65,7 +75,11 @@ struct MachineImport: Sendable {
             notes.add("A template has no CD. The CD of the package becomes the ISO file \(volume). Give it to each new machine with --cd.")
         }
         notes.add(machine.omissions, of: settings)
-        (self.draft, obstacle) = (draft, networks.obstacle)
+        if names.count > 1 { notes.add("The package has these machines, and each one needs an import of its own: \(list).") }
+        let isUndecided = names.count > 1 && choices.wanted.machine == nil
+        self.draft = draft
+        obstacle =
+            isUndecided ? APIRefusal(.conflict, cause: "The package has \(names.count) machines.", remedy: choice) : networks.obstacle
 
         var document = ImportDocument(name: name)
         (document.uuid, document.description, document.domainType) = (settings.uuid, machine.summary, settings.domainType.rawValue)
@@ -73,21 +87,24 @@ struct MachineImport: Sendable {
         (document.firmware, document.os) = (settings.firmware?.rawValue, settings.system?.rawValue)
         (document.disks, document.interfaces, document.notes) = (devices.documents, networks.documents, notes.sentences)
         document.size = machine.size.isEmpty ? nil : machine.size
-        document.sizes = contents.machines.filter { !$0.size.isEmpty }.map {
+        document.machines = names
+        document.sizes = sizes.filter { !$0.size.isEmpty }.map {
             ImportSizeDocument(name: $0.size, memoryMiB: $0.memory.count, virtualCPUs: $0.virtualCPUs)
         }
         self.document = document
     }
 
-    private static func machine(in contents: PackageContents, named name: VolumeName, size: String?) throws(APIRefusal) -> PackagedMachine {
+    private static func machine(
+        among offered: [PackagedMachine], in contents: PackageContents, named name: VolumeName, size: String?
+    ) throws(APIRefusal) -> PackagedMachine {
         if let size {
-            if let chosen = contents.machines.first(where: { $0.size == size }) { return chosen }
-            let sizes = contents.machines.map(\.size).filter { !$0.isEmpty }.map(APIRefusal.shown).joined(separator: ", ")
+            if let chosen = offered.first(where: { $0.size == size }) { return chosen }
+            let sizes = offered.map(\.size).filter { !$0.isEmpty }.map(APIRefusal.shown).joined(separator: ", ")
             throw APIRefusal(
                 .badRequest, cause: "The package has no size \(APIRefusal.shown(size)).",
                 remedy: sizes.isEmpty ? "It offers no choice, so omit the size." : "Choose one of these sizes: \(sizes).")
         }
-        var machine = contents.machines.first ?? PackagedMachine(name: String(name.text.prefix { $0 != "." }))
+        var machine = offered.first ?? PackagedMachine(name: String(name.text.prefix { $0 != "." }))
         if contents.machines.isEmpty { machine.interfaces = [PackagedMachine.Interface(network: "")] }
         // A single image has no machine. An earlier version has not listed the disks of a machine.
         if machine.disks.isEmpty, contents.machines.count <= 1 { machine.disks = contents.members.filter { !$0.isCD }.map(\.name) }

@@ -82,6 +82,7 @@ enum OpenAPIExample {
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
         "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.obstacles",
+        "ImportMachine.machine", "CreateTemplate.machine",
         "Template.notes", "CreateTemplate.size", "CreateTemplate.networks", "CreateTemplate.firmware", "CreateTemplate.os",
         "CreateVolume.restoreFrom", "CreateVolume.format", "CreateTemplate.format", "ChangeVolume.name", "ChangeVolume.group",
     ]

@@ -63,7 +63,7 @@ struct TemplateHandlers: Handlers {
         case (let machine?, nil):
             let given: [(String, Any?)] = [
                 ("domainType", wanted.domainType), ("format", wanted.format), ("size", wanted.size), ("networks", wanted.networks),
-                ("firmware", wanted.firmware), ("os", wanted.os),
+                ("firmware", wanted.firmware), ("os", wanted.os), ("machine", wanted.machine),
             ]
             if let surplus = given.first(where: { $0.1 != nil }) { throw .surplusField(surplus.0, with: "`fromPackage`") }
             return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
@@ -77,7 +77,7 @@ struct TemplateHandlers: Handlers {
         case (nil, let package?):
             var values = ImportMachineRequest(package: package, name: name.text)
             (values.size, values.networks, values.firmware, values.os) = (wanted.size, wanted.networks, wanted.firmware, wanted.os)
-            (values.domainType, values.format) = (wanted.domainType, wanted.format)
+            (values.domainType, values.format, values.machine) = (wanted.domainType, wanted.format, wanted.machine)
             (values.repository, values.group) = (wanted.repository, wanted.group)
             let (choices, caller) = (try ImportChoices(values, making: .templateDisk), try await callers.caller(of: request))
             let plan = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in

@@ -63,7 +63,7 @@ struct MachineImportCommand: AsyncParsableCommand {
     private func request(_ package: VolumeDocument) -> ImportMachineRequest {
         var request = ImportMachineRequest(package: package.name, name: source.name)
         (request.size, request.networks, request.domainType) = (choices.size, choices.networks, choices.type?.rawValue)
-        (request.firmware, request.os) = (choices.hardware.firmware, choices.hardware.os)
+        (request.machine, request.firmware, request.os) = (choices.machine, choices.hardware.firmware, choices.hardware.os)
         (request.repository, request.group, request.format) = (source.repository, source.group, source.format?.rawValue)
         (request.newIdentity, request.dryRun) = (newIdentity ? true : nil, dryRun ? true : nil)
         return request
@@ -75,6 +75,8 @@ struct ImportArguments: ParsableArguments {
     /// The types of virtual machines that boot from any disk image.
     enum Kind: String, ExpressibleByArgument, CaseIterable, Sendable { case hvm, pvh }
 
+    @Option(help: ArgumentHelp("The machine to import, if the file has several.", valueName: "name"))
+    var machine: String?
     @Option(help: ArgumentHelp("One of the sizes that an appliance offers (default: its own default).", valueName: "name"))
     var size: String?
     @OptionGroup var map: NetworkMapOption
