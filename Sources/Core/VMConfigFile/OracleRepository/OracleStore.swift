@@ -37,7 +37,8 @@ package struct OracleStore: Sendable {
     ) {
         (self.name, self.location, self.texts, self.labels, self.present) = (name, location, texts, labels, present)
         self.files = files.filter { Folder(of: $0.path) != nil }.sorted { $0.path < $1.path }
-        fileByPath = Dictionary(self.files.map { ($0.path, $0) }) { first, _ in first }
+        // An administrator can have put a disk into a folder of another name.
+        fileByPath = Dictionary(files.map { ($0.path, $0) }) { first, _ in first }
         identifier = Self.identifier(in: texts[OracleRepository.identityFile], location: location)
     }
 

@@ -177,7 +177,7 @@ struct OracleVM3Reader {
         let users = index.users[Spot(store: 0, path: file.path), default: []].map { index.sources[$0] }
         let isPresent = own.present.volumes[file.path] != nil
         if !isPresent, let user = users.first(where: { $0.spot.store == 0 || index.presentName(of: $0) == nil }) {
-            // The notes of a machine of this repository name its disks.
+            // The result says already why that machine is left out.
             guard user.spot.store != 0 || user.settings == nil else { return }
             let home = index.stores[user.spot.store].name
             return report(
