@@ -1,12 +1,14 @@
 import Glibc
 
-/// The program that libxl starts instead of a restricted device model. It changes three things, and then becomes the device model.
+/// The program that libxl starts instead of a restricted device model. It changes four things, and then becomes the device model.
 ///
 /// - After a resume or a migration, QEMU opens each disk once more when the guest may write to it. A restricted QEMU cannot reach the path
 ///   any more. Without `auto-read-only`, it opens the disk for writing at its start.
 /// - libxl lets a restricted device model write only the first 256 KiB of any file. Linux ends the process when the guest writes beyond
 ///   that, for example while it boots. So there is no limit if a disk is a file.
 /// - The writes of an emulated controller to a device of `HotplugScript` bypass Domain-0's cache, as those of blkback do.
+/// - Xen 4.20 first starts QEMU with the machine `none`, to ask for its options. That process deletes its command socket when it ends,
+///   but the real device model may have that path by then. As the user `nobody`, it cannot delete the socket.
 package struct DeviceModelLauncher: Sendable {
     /// This folder exists wherever Xen is installed, and the agent may write there. /run forbids programs.
     package static let standard = DeviceModelLauncher(path: "/var/lib/xen/ovm-device-model")
@@ -24,6 +26,7 @@ package struct DeviceModelLauncher: Sendable {
             file=/dev/dm-*) argument=$argument,auto-read-only=off,cache.direct=on ;;
             file=/dev/*) argument=$argument,auto-read-only=off ;;
             file=*) argument=$argument,auto-read-only=off; ulimit -f unlimited ;;
+            none,accel=xen) set -- "$@" "$argument" -run-with; argument=user=65534:65534 ;;
           esac
           set -- "$@" "$argument"
         done
