@@ -6,7 +6,7 @@
 # The loader is Debian's GRUB. As after Debian's installer, it is only at \EFI\debian\grubx64.efi, and no boot entry names it.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
-export TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-2}
+export TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-4}
 . "$(dirname "$0")/agent-steps.sh"
 grub=/usr/lib/grub/x86_64-efi/monolithic/grubx64.efi
 [ -e $grub ] && command -v mformat >/dev/null || skip "GRUB for UEFI or mtools is missing. Run Deploy/install-packages.sh uefi as root."
