@@ -88,7 +88,8 @@ needs "the disks and the OVA are made" 'disk debian EFI/debian/grubx64.efi; appl
 needs "a server boots" './boot.sh up 1; free_clocks; in_dom0 "modprobe tun"'
 needs "the program is copied" './run-binary.sh 1 "$program" --version; ./copy-in.sh 1 "$work"/{windows,standard,empty}.img "$work/installer.iso" /disk'
 needs "a pool is created" found
-needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository'
+needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository
+  until_true $PATIENCE "pool storage ls | grep -w ready"'
 needs "the OVA is imported" 'pool vm import "$work/debian.ova" --name debian --map-network "VM Network=xenbr0"
   pool vm show debian --config | grep -E "uefi|ovmf"'
 step "without the firmware: no start" 'if pool vm start debian; then exit 1; fi; of debian cause | grep -o /usr/lib/ovm/uefi.fd | head -1 | grep .'
