@@ -55,17 +55,17 @@ appliance() {
 OVF
   tar -C "$work" --format=ustar -cf "$work/debian.ova" debian.ovf disk1.vmdk
 }
-# reaches NAME WORD: the first loader that writes on the machine's serial console must be the one with this word.
+# reaches NAME WORD: waits for a loader on the machine's serial console. It must be the one with this word.
 reaches() {
-  local reader status=0
+  local end=$((SECONDS + PATIENCE))
   # The console ends with its input, and a key could open the firmware's menu. So the input is a pipe that nobody writes to.
   [ -p "$work/keys" ] || mkfifo "$work/keys"
-  timeout $PATIENCE "$program" vm console "$1" --pool "$work/pool.json" > "$work/console" 2>&1 <>"$work/keys" &
-  reader=$!
-  until_true $PATIENCE "grep -a 'LOADER-[a-z]*[^a-z]' '$work/console'" || status=$?
-  kill $reader 2>/dev/null || true
-  wait $reader 2>/dev/null || true
-  [ $status = 0 ] && grep -a -o -m1 "LOADER-$2" "$work/console" || { tail -5 "$work/console" | cat -v; return 1; }
+  : > "$work/console"
+  # Each connection is short, because the client takes the slow clock of a silent server for a lost connection.
+  until grep -aq 'LOADER-[a-z]*[^a-z]' "$work/console" || [ $SECONDS -ge $end ]; do
+    timeout 15 "$program" vm console "$1" --pool "$work/pool.json" >> "$work/console" 2>&1 <>"$work/keys" || sleep 0.5
+  done
+  grep -a -o -m1 "LOADER-$2" "$work/console" || { tail -5 "$work/console" | cat -v; return 1; }
 }
 # boots NAME WORD LINES: a new machine with these lines must reach the loader with this word. The machine is deleted afterwards.
 boots() {
