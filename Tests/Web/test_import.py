@@ -15,15 +15,15 @@ DISK = bytes(number % 251 for number in range(2 << 20))
 FLAT = "erp " * 30 + "-flat.vmdk"
 
 
-def esxi_folder(folder, second="Backup"):
+def esxi_folder(folder):
     files = {
         FLAT: DISK,
         "erp.vmdk": f'# Disk DescriptorFile\nRW 4096 VMFS "{FLAT}"\n'.encode(),
-        "erp.vmx": f"""displayName = "erp"\nmemSize = "64"\nfirmware = "efi"\nsound.present = "TRUE"
+        "erp.vmx": b"""displayName = "erp"\nmemSize = "64"\nfirmware = "efi"\nsound.present = "TRUE"
 scsi0:0.present = "TRUE"\nscsi0:0.fileName = "erp.vmdk"
 ethernet0.present = "TRUE"\nethernet0.networkName = "VM Network"\nethernet0.generatedAddress = "00:0c:29:94:89:23"
-ethernet1.present = "TRUE"\nethernet1.networkName = "{second}"\nethernet1.generatedAddress = "00:0c:29:94:89:2d"
-""".encode(),
+ethernet1.present = "TRUE"\nethernet1.networkName = "Backup"\nethernet1.generatedAddress = "00:0c:29:94:89:2d"
+""",
     }
     for name, content in files.items():
         (folder / name).write_bytes(content)
@@ -85,9 +85,12 @@ def test_a_template_from_several_files(tab, pool, tmp_path):
     page = screen.open("storage")
     dialog = page.get_by_role("dialog")
     page.get_by_role("button", name="Upload").click()
-    dialog.locator("input[type=file]").set_input_files(esxi_folder(tmp_path, second="VM Network"))
+    dialog.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     dialog.get_by_role("button", name="Upload").click()
     page.get_by_role("button", name="Make a template").click()
+    for network in ("VM Network", "Backup"):
+        dialog.get_by_label(f'Network for "{network}"').select_option("xenbr0")
+    dialog.get_by_role("button", name="Create").click()
     expect(page.locator(".notes")).to_contain_text("sound")
     eventually(lambda: shown(pool, "template", "show", "erp")["status"] == "ready")
 

@@ -8,7 +8,7 @@ import { upload } from "../base/upload.js";
 import { count, size, withRemedy } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Check, Field } from "../components/dialog.js";
+import { Check, Field, FormDialog } from "../components/dialog.js";
 import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
 import { keepNotes } from "../components/guest-fields.js";
 import { FIRMWARES, HardwareFields, SYSTEMS, hardwareWish } from "../components/hardware-fields.js";
@@ -136,60 +136,82 @@ function Fields({ machine, choices, change }) {
       `;
     })}
     <${ProblemBox} problem=${problem} />
-    <${Check}
-      label="Give it a new UUID and new MAC addresses"
-      help="Choose this if the original keeps running."
-      checked=${choices.newIdentity ?? false}
-      onChange=${(event) => change({ newIdentity: event.target.checked })}
-    />
+  `;
+}
+
+/**
+ * The choices for a package, their fields, and the machine that a dry run makes of them.
+ * @param {API.Volume} file
+ */
+function useTrial(file) {
+  const [choices, setChoices] = useState(/** @type {Choices} */ ({}));
+  const change = (/** @type {Choices} */ some) => setChoices((old) => ({ ...old, ...some }));
+  const wish = { ...choices, ...hardwareWish(choices), name: choices.name || undefined };
+  const version = JSON.stringify(wish);
+  const { value, problem } = useReading(
+    async (signal) => ({ version, machine: await request("POST", "/imports", { body: { ...wish, package: file.name, dryRun: true }, signal }) }),
+    file.name,
+    version,
+  );
+  const fields = html`
+    ${value && html`<${Fields} machine=${value.machine} choices=${choices} change=${change} />`}
+    ${file.contents?.members.some((image) => image.unrecognised) && html`
+      <${Check}
+        label="Use it as raw data"
+        help="It has no known and complete partition table or file system."
+        checked=${choices.format === "raw"}
+        onChange=${(event) => change({ format: event.target.checked ? "raw" : undefined })}
+      />
+    `}
+  `;
+  // Nobody imports a machine that the page has not shown.
+  return { wish, change, fields, problem, machine: value?.machine, isShown: value?.version === version && !problem };
+}
+
+/** @param {{ file: API.Volume, onNotes: (notes?: string[]) => void, onClose: () => void }} props */
+export function TemplateImportDialog({ file, onNotes, onClose }) {
+  const { wish, fields, problem, machine, isShown } = useTrial(file);
+  const send = async () => onNotes((await request("POST", "/templates", { body: { ...wish, name: machine.name, fromPackage: file.name } })).notes);
+  return html`
+    <${FormDialog} title=${`Make a template from ${file.name}`} action="Create" isDisabled=${!isShown} onClose=${onClose} onSubmit=${send}>
+      ${fields}
+      <${ProblemBox} problem=${problem} />
+    <//>
   `;
 }
 
 /** @param {{ file: API.Volume, view: PoolView, discard: Drawing }} props */
 function Choice({ file, view, discard }) {
-  const [choices, setChoices] = useState(/** @type {Choices} */ ({}));
+  const { wish, change, fields, problem, machine, isShown } = useTrial(file);
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
-  const change = (/** @type {Choices} */ some) => setChoices((old) => ({ ...old, ...some }));
-  /** @type {API.ImportMachine} */
-  const body = { ...choices, ...hardwareWish(choices), name: choices.name || undefined, package: file.name };
-  const version = JSON.stringify(body);
-  const { value, problem } = useReading(
-    async (signal) => ({ version, machine: await request("POST", "/imports", { body: { ...body, dryRun: true }, signal }) }),
-    file.name,
-    version,
-  );
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setState({ isBusy: true });
     try {
-      const made = await request("POST", "/imports", { body }).then(arrival);
-      const machine = now.named("machines", made.name);
-      if (machine) keepNotes({ machine, warnings: [], notes: made.notes });
+      const made = await request("POST", "/imports", { body: { ...wish, package: file.name } }).then(arrival);
+      const created = now.named("machines", made.name);
+      if (created) keepNotes({ machine: created, warnings: [], notes: made.notes });
       go(`/ui/vms/${part(made.name)}`);
       deleteAfter(file.name, made.task);
     } catch (refusal) {
       setState({ problem: refusal });
     }
   };
-  // Nobody imports a machine that the page has not shown.
-  const isShown = value?.version === version && !problem;
   return html`
     <form class="columns" onSubmit=${submit}>
       <${Card} title="Your choices">
         <div class="fields">
-          ${value && html`<${Fields} machine=${value.machine} choices=${choices} change=${change} />`}
-          ${file.contents?.members.some((image) => image.unrecognised) && html`
-            <${Check}
-              label="Use it as raw data"
-              help="It has no known and complete partition table or file system."
-              checked=${choices.format === "raw"}
-              onChange=${(event) => change({ format: event.target.checked ? "raw" : undefined })}
-            />
-          `}
+          ${fields}
+          <${Check}
+            label="Give it a new UUID and new MAC addresses"
+            help="Choose this if the original keeps running."
+            checked=${wish.newIdentity ?? false}
+            onChange=${(event) => change({ newIdentity: event.target.checked })}
+          />
           <p class="note">The page deletes the uploaded file when the disks are ready. Keep this tab open until then.</p>
         </div>
-        <${Notes} notes=${isShown && !state.problem && value.machine.obstacles} />
+        <${Notes} notes=${isShown && !state.problem && machine.obstacles} />
         <${ProblemBox} problem=${state.problem ?? problem} isAnswer onDismiss=${state.problem && (() => setState({}))} />
         <footer>
           ${discard}
@@ -198,7 +220,7 @@ function Choice({ file, view, discard }) {
           </button>
         </footer>
       <//>
-      ${value && html`<${Card} title="The machine"><${Preview} machine=${value.machine} /><//>`}
+      ${machine && html`<${Card} title="The machine"><${Preview} machine=${machine} /><//>`}
     </form>
   `;
 }
@@ -214,7 +236,7 @@ export function ImportForm({ view }) {
   const discard = html`<${Button} onClick=${remove}>Delete the file<//>`;
   if (file?.status === "ready") return html`<${Choice} key=${name} file=${file} view=${view} discard=${discard} />`;
   // A package that cannot be read may disappear. Its task has the reason.
-  const task = view.list("tasks").findLast(({ target, status }) => target === name && status === "failed");
+  const task = [...view.tasks.values()].find(({ target, status }) => target === name && status === "failed");
   return html`
     <${Card} title=${name}>
       ${file?.status === "making" ? html`<p role="status">The pool is reading the file.</p>` : html`

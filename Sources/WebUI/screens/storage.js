@@ -17,6 +17,7 @@ import { Notes } from "../components/network-parts.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
 import { LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
+import { TemplateImportDialog } from "./new-from-package.js";
 
 const UPLOADS = {
   iso: ["Upload an ISO file", ".iso"],
@@ -121,13 +122,12 @@ async function makeDisks({ file, made }, name, isRaw) {
 
 /**
  * Uploaded disk images and OVA files, from which people make disks and templates.
- * @param {{ view: PoolView, canAct: boolean, run: Run }} props
+ * @param {{ view: PoolView, canAct: boolean }} props
  */
-function Packages({ view, canAct, run }) {
+function Packages({ view, canAct }) {
   const [dialog, setDialog] = useState(/** @type {Unpacking} */ (null));
   const [notes, setNotes] = useState(/** @type {string[]} */ (null));
-  const makeTemplate = async (/** @type {string} */ name) =>
-    setNotes((await request("POST", "/templates", { body: { name, fromPackage: name } })).notes);
+  const [original, setOriginal] = useState(/** @type {API.Volume} */ (null));
   const files = view.list("volumes").filter((volume) => volume.kind === "package");
   if (!files.length) return null;
   return html`
@@ -147,7 +147,7 @@ function Packages({ view, canAct, run }) {
             <a class="button small" href=${`/ui/vms/new?from=import&package=${part(file.name)}`}>
               Make a machine
             </a>
-            <${Button} kind="small" onClick=${() => run(makeTemplate(file.name))}>
+            <${Button} kind="small" onClick=${() => setOriginal(file)}>
               Make a template
             <//>
             <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
@@ -160,6 +160,7 @@ function Packages({ view, canAct, run }) {
         </li>
       `)}
     </ul>
+    ${original && html`<${TemplateImportDialog} file=${original} onNotes=${setNotes} onClose=${() => setOriginal(null)} />`}
     ${dialog?.made && html`
       <${FormDialog}
         title=${`Make a disk from ${dialog.file.name}`}
@@ -261,7 +262,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           ${kind === "iso" ? "Upload one, then install a machine from it." : "New machines get their disks by themselves."}
         <//>
       `}
-      ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} run=${run} />`}
+      ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} />`}
       ${dialog?.isUpload && html`
         <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => setDialog(null)} />
       `}
@@ -366,7 +367,7 @@ function Templates({ view, canAct, canApprove, run }) {
           Upload a disk image, or make one from a machine.
         <//>
       `}
-      <${Packages} view=${view} canAct=${canAct} run=${run} />
+      <${Packages} view=${view} canAct=${canAct} />
       ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => setDialog(null)} />`}
       ${edited && html`<${TemplateSettingsDialog} template=${edited} onClose=${() => setEdited(null)} />`}
       ${dialog === "machine" && html`<${TemplateDialog} machines=${view.list("machines")} onClose=${() => setDialog(null)} />`}
