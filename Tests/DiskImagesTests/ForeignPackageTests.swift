@@ -52,11 +52,12 @@ struct ForeignPackageTests {
         _ = try OVAFile(workshop).make()
         try shell("gzip < shop.ova > whole; head -c -4 whole > cut; head -c 3000 whole > half; (cat cut; printf abcd) > changed")
         try shell("head -c 1G /dev/zero | zstd -q | zstd -q > bomb")
+        try shell("truncate -s 1T holes; echo 'SHA1(holes)= 00' > shop.mf; tar -Scf sparse shop.ovf shop.mf *.vmdk holes")
         var limits = ImageLimits()
         limits.decompressedBytes = 64 << 20
 
         for name in ["cut", "half", "changed"] { #expect(await refused(name).contains("cannot be decompressed"), "\(name)") }
-        #expect(await refused("bomb", by: DiskImageTool(limits: limits)).contains("grows too much"))
+        for name in ["bomb", "sparse"] { #expect(await refused(name, by: DiskImageTool(limits: limits)).contains("grows too much")) }
     }
 
     // MARK: ESXi

@@ -103,6 +103,15 @@ function Fields({ machine, choices, change }) {
   const mapped = choices.networks ?? [];
   const former = new Map(machine.interfaces.map(({ formerNetwork, network }) => [formerNetwork, network]));
   return html`
+    ${machine.machines.length > 1 && html`
+      <${Field}
+        label="Machine"
+        value=${choices.machine ?? ""}
+        required
+        options=${[...(choices.machine === undefined ? [["", "Choose one"]] : []), ...machine.machines]}
+        onChange=${(event) => change({ machine: event.target.value, name: undefined, networks: undefined })}
+      />
+    `}
     <${Field} label="Name" value=${choices.name ?? machine.name} required onInput=${(event) => change({ name: event.target.value })} />
     ${machine.sizes.length > 0 && html`
       <${Field}
@@ -193,7 +202,8 @@ function Choice({ file, view, discard }) {
       const created = now.named("machines", made.name);
       if (created) keepNotes({ machine: created, warnings: [], notes: made.notes });
       go(`/ui/vms/${part(made.name)}`);
-      deleteAfter(file.name, made.task);
+      // The other machines still need the package.
+      if (made.machines.length <= 1) deleteAfter(file.name, made.task);
     } catch (refusal) {
       setState({ problem: refusal });
     }

@@ -30,11 +30,12 @@ struct PackageManifest {
     /// Reads the listed files and compares their checksums.
     ///
     /// - Parameter isWanted: asked again and again. The check ends when it returns false.
-    func check(in folder: PackageFolder, while isWanted: () -> Bool) throws(VolumeError) {
+    func check(in folder: PackageFolder, _ allowance: DecompressedBytes.Allowance, while isWanted: () -> Bool) throws(VolumeError) {
         var checked: Set<String> = []
         for entry in entries where isWanted() {
             // The reader of the descriptor has refused a missing file if the machine needs it.
             guard let file = try folder.joinedFile(entry.file), checked.insert(file.name).inserted else { continue }
+            try allowance.spend(file.length, on: file)
             let digest = RunningDigest(entry.algorithm)
             var offset: Int64 = 0
             while offset < file.length, isWanted() {

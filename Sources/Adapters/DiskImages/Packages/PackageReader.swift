@@ -10,6 +10,8 @@ struct PackageReader {
         let bytes: ForeignBytes?
     }
 
+    private static let mostTextBytes = 48 << 10
+
     private let file: ForeignBytes
     private let allowance: DecompressedBytes.Allowance
     private let isWanted: () -> Bool
@@ -31,6 +33,14 @@ struct PackageReader {
             if let stated = image.statedSize, Mebibytes(roundingUp: stated) > member.record.size {
                 package.omit([ImportOmission(.setting, "capacity of \(image.name), which is larger than its image")])
             }
+        }
+        // Each server keeps these texts in its memory, and a package of 1 MiB counts little in a quota.
+        let texts = package.machines.flatMap { machine in
+            [machine.name, machine.size, machine.summary, machine.configuration] + machine.disks + machine.drives
+                + machine.interfaces.map(\.network) + machine.omissions.map(\.subject)
+        }
+        guard texts.reduce(0, { $0 + $1.utf8.count + 8 }) <= Self.mostTextBytes else {
+            throw file.refusal("has too many sizes, devices or long names", "Remove the sizes that you do not need from its descriptor.")
         }
         return (members, package.machines)
     }
@@ -87,7 +97,7 @@ struct PackageReader {
         let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }
         package.omit(unused.map { ImportOmission(.file, $0) })
         if isChecked, let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {
-            try PackageManifest(manifest).check(in: folder, while: isWanted)
+            try PackageManifest(manifest).check(in: folder, allowance, while: isWanted)
         }
         return package
     }

@@ -9,7 +9,7 @@ import SystemBasics
 final class DecompressedBytes: ByteSource {
     /// The work that one package may cause. Compressed zeros would otherwise keep a thread busy for days.
     final class Allowance {
-        fileprivate var bytes: Int64
+        private var bytes: Int64
         fileprivate let pause: Duration
         fileprivate let isWanted: () -> Bool
 
@@ -19,13 +19,23 @@ final class DecompressedBytes: ByteSource {
             pause = limits.pause
             self.isWanted = isWanted
         }
+
+        /// Counts bytes of a file that somebody reads.
+        func spend(_ count: Int64, on file: ForeignBytes) throws(VolumeError) {
+            guard count <= bytes else {
+                throw file.refusal("grows too much when it is unpacked", "Unpack it on your computer, then import the result.")
+            }
+            bytes -= count
+        }
     }
 
     private static let pageBytes: Int64 = 128 << 10
     private static let mostPages = 128
     /// The start of a program costs as much as these bytes.
     private static let startBytes: Int64 = 16 << 20
-    private static let programs: [(signature: [UInt8], name: String)] = [([0x1F, 0x8B, 0x08], "gzip"), ([0x28, 0xB5, 0x2F, 0xFD], "zstd")]
+    private static let programs: [(signature: [UInt8], name: String)] = [
+        ([0x1F, 0x8B, 0x08], "gzip"), ([0x28, 0xB5, 0x2F, 0xFD], "zstd"),
+    ]
 
     /// The true length is known only after `measure`. A read behind it is refused.
     let length = JoinedBytes.longest
@@ -81,10 +91,7 @@ final class DecompressedBytes: ByteSource {
     }
 
     private func readPage() throws(VolumeError) -> [UInt8] {
-        allowance.bytes -= Self.pageBytes + (filter == nil ? Self.startBytes : 0)
-        guard allowance.bytes >= 0 else {
-            throw file.refusal("grows too much when it is decompressed", "Decompress it with `\(program) -d`, then upload the result.")
-        }
+        try allowance.spend(Self.pageBytes + (filter == nil ? Self.startBytes : 0), on: file)
         let running = if let filter { filter } else { try Filter(program, reading: file) }
         filter = running
         let bytes = try running.read(Int(Self.pageBytes), allowance)
@@ -147,7 +154,7 @@ private final class Filter {
             guard ContinuousClock.now < deadline else { throw damaged }
             var events = [pollfd(fd: output, events: Int16(POLLIN), revents: 0), pollfd(fd: input, events: Int16(POLLOUT), revents: 0)]
             guard poll(&events, 2, 100) > 0 else { continue }
-            if events[1].revents != 0 { try send() }
+            if events[1].revents != 0 { try send(allowance) }
             guard events[0].revents != 0 else { continue }
             let number = bytes.withUnsafeMutableBytes { Glibc.read(output, $0.baseAddress?.advanced(by: filled), count - filled) }
             if number > 0 { filled += number } else if number == 0 { try collectEnd() }
@@ -156,10 +163,12 @@ private final class Filter {
         return bytes
     }
 
-    private func send() throws(VolumeError) {
+    private func send(_ allowance: DecompressedBytes.Allowance) throws(VolumeError) {
         if waiting.isEmpty {
             waiting = try file.bytes(at: sent, most: 1 << 20)[...]
             sent += Int64(waiting.count)
+            // gzip skips any number of zeros at the end, and a sparse file has them for nothing.
+            try allowance.spend(Int64(waiting.count), on: file)
         }
         guard !waiting.isEmpty else {
             close(input)

@@ -1,0 +1,26 @@
+import AgentCore
+import PoolModel
+import RaftCore
+import Testing
+import WireFormat
+
+@Suite("The content of a package is the same after decoding")
+struct PackageRoundTripTests {
+    @Test("with every value of a machine and of an image")
+    func roundTrips() throws {
+        var member = PackageMember(name: "setup.iso", format: .raw, length: 9, size: Mebibytes(1))
+        (member.isPacked, member.isCD, member.firmware) = (true, true, .uefi)
+        var machine = PackagedMachine(name: "erp", memory: Mebibytes(512), virtualCPUs: 2)
+        (machine.size, machine.summary, machine.configuration) = ("small", "ä", "name = 'erp'")
+        (machine.uuid, machine.firmware, machine.system, machine.domainType) = (UniqueIdentifier(high: 1, low: 2), .bios, .windows, .pv)
+        machine.interfaces = [.init(network: ""), .init(network: "LAN", address: 0x0050_568A_1007)]
+        (machine.disks, machine.drives) = (["a", "a"], ["", "setup.iso"])
+        machine.omissions = ImportOmission.Kind.allCases.map { ImportOmission($0, $0.rawValue) }
+        let findings = StorageFindings(contents: PackageContents(members: [member], machines: [machine, PackagedMachine(name: "")]))
+        let command = PoolCommand.storageReported(TaskID(7), server: ServerID(3), session: SessionNumber(1), attempt: 1, .done(findings))
+        let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1))
+        let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+
+        #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+    }
+}
