@@ -63,6 +63,27 @@ struct OracleVM3RouteTests {
         #expect(payroll.protection == .auto && machines.first { $0.name.text == "test" }?.protection == .off)
     }
 
+    @Test("a guest has its address already, so it gets none from the range of its new network")
+    func keepsAddress() async throws {
+        let storage = try await Self.scene()
+        for server in await storage.scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
+            await storage.scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await storage.scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
+        let body = #"{"name": "shop", "kind": "vlan", "vlan": 20, "settings": {"ranges": ["10.0.20.50-250/24"]}}"#
+        let made = try await storage.scene.send("POST", "/v1/networks", body)
+        try #require(made.status == 201, "\(made.text)")
+
+        let adoption = try await Self.adopt(storage, #"{"networks": [{"from": "10aabbccdd", "to": "shop"}]}"#)
+
+        let payroll = try #require(await storage.scene.gateway.state.machines.values.first { $0.name.text == "Payroll-2" })
+        #expect(payroll.requirements.interfaces.map(\.bridge) == ["shop"] && payroll.requirements.interfaces[0].settings.addresses.isEmpty)
+        #expect(adoption.objects.flatMap(\.notes).contains { $0.contains("vm nic set Payroll-2 0 --ip") })
+    }
+
     @Test(
         "a wrong mapping is refused before anything changes",
         arguments: [

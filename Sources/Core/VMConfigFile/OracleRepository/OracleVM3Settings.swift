@@ -16,6 +16,8 @@ struct OracleVM3Settings {
     init(_ original: DomainSettings) {
         settings = original
         settings.others = original.others.compactMap { translated($0) }
+        // The pool shows a description on one line.
+        settings.oracle.summary = original.oracle.summary?.split(whereSeparator: \.isNewline).joined(separator: " ")
         let name = settings.name
         if original.others.contains(where: Self.opensDisplay) {
             notes.append("The display of \(name) has no port and no password any more. Open the display with `ovm vm vnc \(name)`.")

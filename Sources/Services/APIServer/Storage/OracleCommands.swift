@@ -17,13 +17,23 @@ struct OracleCommands: Sendable {
         let text = machine.text
         let read = try MachineReading(text, named: machine.name)
         let (volumes, hostSettings) = (try definitions(of: machine.disks, .disk), review.hostSettings(of: read.configuration))
+        var (requirements, notes) = (read.requirements, [String]())
+        for (index, interface) in requirements.interfaces.enumerated() where state.network(interface.bridge)?.ranges.isEmpty == false {
+            // The guest has its address already. With a new one from the range, the filter would drop all its packets.
+            requirements.interfaces[index].isRestored = true
+            notes.append(
+                """
+                Network \(interface.bridge) has an address range. If \(machine.name) uses an address of that range, its packets are dropped \
+                until you run `ovm vm nic set \(machine.name) \(index) --ip ADDRESS`.
+                """)
+        }
         func definition(_ protection: ProtectionWish) -> MachineDefinition {
             MachineDefinition(
-                name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: [],
+                name: read.name, uuid: read.uuid, configuration: text, requirements: requirements, preferredServers: [],
                 configuredName: read.configuredName, group: group, hostSettings: hostSettings, volumes: volumes, protection: protection)
         }
         let trial = VirtualMachine(id: VirtualMachineID(0), definition(.auto), preferredServers: [])
-        var notes = warnings(for: read, trial, state)
+        notes += warnings(for: read, trial, state)
         var protection: ProtectionWish = machine.settings.oracle.highAvailability.map { $0 ? .on : .off } ?? .auto
         // The pool would refuse `on`, and the first server of a new pool is alone.
         if protection == .on, let obstacle = state.obstacleToProtection(of: trial) {

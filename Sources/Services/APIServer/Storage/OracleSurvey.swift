@@ -32,10 +32,14 @@ struct OracleSurvey: Sendable {
         guard OracleStore.isFound(in: files) else { return [] }
         var others: [OracleSurvey] = []
         for other in state.repositories where other.id != repository.id && other.place.kind == .folder {
-            guard state.servers(seeing: other).contains(where: { $0.id == server }) else { continue }
-            let identity = try await volumes.texts(of: [OracleRepository.identityFile], in: other.place)[OracleRepository.identityFile]
-            guard OracleStore.isPossible(at: other.place.location, identity: identity) else { continue }
-            others.append(try await OracleSurvey(of: other, volumes.survey(of: other.place), volumes))
+            // A server reports a new repository only after some seconds, so it also tries those that it has not reported.
+            do throws(VolumeError) {
+                let texts = try await volumes.texts(of: [OracleRepository.identityFile], in: other.place)
+                guard OracleStore.isPossible(at: other.place.location, identity: texts[OracleRepository.identityFile]) else { continue }
+                others.append(try await OracleSurvey(of: other, volumes.survey(of: other.place), volumes))
+            } catch {
+                if state.servers(seeing: other).contains(where: { $0.id == server }) { throw error }
+            }
         }
         return others
     }
