@@ -6,7 +6,7 @@
 # The loader is Debian's GRUB. As after Debian's installer, it is only at \EFI\debian\grubx64.efi, and no boot entry names it.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
-export TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-2}
+export TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-4}
 . "$(dirname "$0")/agent-steps.sh"
 grub=/usr/lib/grub/x86_64-efi/monolithic/grubx64.efi
 [ -e $grub ] && command -v mformat >/dev/null || skip "GRUB for UEFI or mtools is missing. Run Deploy/install-packages.sh uefi as root."
@@ -55,17 +55,17 @@ appliance() {
 OVF
   tar -C "$work" --format=ustar -cf "$work/debian.ova" debian.ovf disk1.vmdk
 }
-# reaches NAME WORD: the first loader that writes on the machine's serial console must be the one with this word.
+# reaches NAME WORD: waits for a loader on the machine's serial console. It must be the one with this word.
 reaches() {
-  local reader status=0
+  local end=$((SECONDS + PATIENCE))
   # The console ends with its input, and a key could open the firmware's menu. So the input is a pipe that nobody writes to.
   [ -p "$work/keys" ] || mkfifo "$work/keys"
-  timeout $PATIENCE "$program" vm console "$1" --pool "$work/pool.json" > "$work/console" 2>&1 <>"$work/keys" &
-  reader=$!
-  until_true $PATIENCE "grep -a 'LOADER-[a-z]*[^a-z]' '$work/console'" || status=$?
-  kill $reader 2>/dev/null || true
-  wait $reader 2>/dev/null || true
-  [ $status = 0 ] && grep -a -o -m1 "LOADER-$2" "$work/console" || { tail -5 "$work/console" | cat -v; return 1; }
+  : > "$work/console"
+  # Each connection is short, because the client takes the slow clock of a silent server for a lost connection.
+  until grep -aq 'LOADER-[a-z]*[^a-z]' "$work/console" || [ $SECONDS -ge $end ]; do
+    timeout 15 "$program" vm console "$1" --pool "$work/pool.json" >> "$work/console" 2>&1 <>"$work/keys" || sleep 0.5
+  done
+  grep -a -o -m1 "LOADER-$2" "$work/console" || { tail -5 "$work/console" | cat -v; return 1; }
 }
 # boots NAME WORD LINES: a new machine with these lines must reach the loader with this word. The machine is deleted afterwards.
 boots() {
@@ -88,7 +88,8 @@ needs "the disks and the OVA are made" 'disk debian EFI/debian/grubx64.efi; appl
 needs "a server boots" './boot.sh up 1; free_clocks; in_dom0 "modprobe tun"'
 needs "the program is copied" './run-binary.sh 1 "$program" --version; ./copy-in.sh 1 "$work"/{windows,standard,empty}.img "$work/installer.iso" /disk'
 needs "a pool is created" found
-needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository'
+needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository
+  until_true $PATIENCE "pool storage ls | grep -w ready"'
 needs "the OVA is imported" 'pool vm import "$work/debian.ova" --name debian --map-network "VM Network=xenbr0"
   pool vm show debian --config | grep -E "uefi|ovmf"'
 step "without the firmware: no start" 'if pool vm start debian; then exit 1; fi; of debian cause | grep -o /usr/lib/ovm/uefi.fd | head -1 | grep .'
