@@ -81,7 +81,8 @@ struct OracleVM3RouteTests {
 
         let payroll = try #require(await storage.scene.gateway.state.machines.values.first { $0.name.text == "Payroll-2" })
         #expect(payroll.requirements.interfaces.map(\.bridge) == ["shop"] && payroll.requirements.interfaces[0].settings.addresses.isEmpty)
-        #expect(adoption.objects.flatMap(\.notes).contains { $0.contains("vm nic set Payroll-2 0 --ip") })
+        let notes = try #require(adoption.objects.first { $0.name == "Payroll-2" }).notes.joined()
+        #expect(notes.contains("vm nic set Payroll-2 0 --ip"))
     }
 
     @Test(

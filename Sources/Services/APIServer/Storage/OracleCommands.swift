@@ -23,8 +23,8 @@ struct OracleCommands: Sendable {
             requirements.interfaces[index].isRestored = true
             notes.append(
                 """
-                Network \(interface.bridge) has an address range. If \(machine.name) uses an address of that range, its packets are dropped \
-                until you run `ovm vm nic set \(machine.name) \(index) --ip ADDRESS`.
+                Network \(interface.bridge) has an address range. If \(machine.name) uses an address of that range, its packets are \
+                dropped until you run `ovm vm nic set \(machine.name) \(index) --ip ADDRESS`.
                 """)
         }
         func definition(_ protection: ProtectionWish) -> MachineDefinition {
