@@ -4,7 +4,7 @@ import VMConfigFile
 
 @Suite("The firmware and the operating system of a guest")
 struct GuestHardwareTests {
-    private static let head = "name = 'a'\ntype = 'hvm'\n"
+    private static let head = "name = 'a'\ntype = 'hvm'\nmemory = 512\n"
 
     private func read(_ text: String) throws -> DomainConfiguration { try DomainConfigurationText.parse(text, file: "vm.cfg") }
 

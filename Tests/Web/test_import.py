@@ -34,8 +34,9 @@ def shown(pool, *words):
     return json.loads(pool.run(*words, "-o", "json"))
 
 
-def packages(pool):
-    return [volume["name"] for volume in shown(pool, "disk", "ls")["volumes"] if volume["kind"] == "package"]
+def packages(page):
+    volumes = page.evaluate("async () => (await (await fetch('/v1/volumes')).json()).volumes")
+    return [volume["name"] for volume in volumes if volume["kind"] == "package"]
 
 
 def test_a_folder_of_esxi(tab, pool, tmp_path):
@@ -46,7 +47,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     preview = page.locator(".card", has=page.locator(".facts"))
     expect(preview).to_contain_text("00:0c:29:94:89:23", timeout=15000)
     expect(preview.locator(".notes")).to_contain_text("sound")
-    assert len(packages(pool)) == 1
+    assert len(packages(page)) == 1
 
     page.reload()
     expect(page.get_by_label("Firmware")).to_have_value("uefi")
@@ -60,7 +61,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
 
     expect(page).to_have_url(re.compile("/ui/vms/erp2$"))
     expect(page.locator(".state")).to_contain_text("sound")
-    eventually(lambda: page.wait_for_timeout(1) or not packages(pool))
+    eventually(lambda: not packages(page))
     machine = shown(pool, "vm", "show", "erp2")
     assert (machine["firmware"], machine["os"]) == ("uefi", "windows")
     assert [interface["mac"] for interface in machine["requirements"]["interfaces"]] == ["00:0c:29:94:89:23", "00:0c:29:94:89:2d"]
@@ -76,7 +77,7 @@ def test_a_file_that_is_refused(tab, pool, tmp_path):
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path)[1:])
     page.get_by_role("button", name="Upload").click()
     expect(page.get_by_role("alert").filter(has_text="erp erp")).to_be_visible(timeout=15000)
-    for name in packages(pool):
+    for name in packages(page):
         pool.run("disk", "rm", name)
 
 

@@ -2,6 +2,7 @@ import APIDocuments
 import Foundation
 import PoolModel
 import PoolStateMachine
+import PoolStateMachine
 import Testing
 import VMConfigFile
 
@@ -12,7 +13,16 @@ struct HardwareRouteTests {
     private let storage: StorageScene
     private var scene: Scene { storage.scene }
 
-    init() async throws { storage = try await StorageScene() }
+    init() async throws {
+        storage = try await StorageScene()
+        for server in await scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
+            await scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
+    }
 
     private func settings(_ text: String?) throws -> DomainSettings {
         try DomainConfigurationText.parse(try #require(text), file: "vm.cfg").settings
