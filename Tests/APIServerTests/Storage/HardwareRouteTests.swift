@@ -2,7 +2,6 @@ import APIDocuments
 import Foundation
 import PoolModel
 import PoolStateMachine
-import PoolStateMachine
 import Testing
 import VMConfigFile
 
@@ -13,16 +12,7 @@ struct HardwareRouteTests {
     private let storage: StorageScene
     private var scene: Scene { storage.scene }
 
-    init() async throws {
-        storage = try await StorageScene()
-        for server in await scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
-    }
+    init() async throws { storage = try await StorageScene() }
 
     private func settings(_ text: String?) throws -> DomainSettings {
         try DomainConfigurationText.parse(try #require(text), file: "vm.cfg").settings
@@ -92,6 +82,13 @@ struct HardwareRouteTests {
     @Test("a Windows machine from a template gets cloud-init settings only on request")
     func cloudInit() async throws {
         try await makeTemplate()
+        for server in await scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
+            await scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
 
         let linux = try await storage.createMachine(#"{"name": "a", "template": "base"}"#)
         let windows = try await storage.createMachine(#"{"name": "b", "template": "base", "os": "windows"}"#)
