@@ -230,7 +230,7 @@ mkdir -p "$into"/usr/share/{seabios,qemu/keymaps}
 copy /usr/libexec/xen-qemu-system-i386
 cp -L "$root"/usr/share/seabios/{bios-256k,vgabios-stdvga,vgabios-cirrus}.bin "$into/usr/share/seabios/"
 cp -L "$root"/usr/share/qemu/keymaps/en-us "$into/usr/share/qemu/keymaps/"
-cp -L "$root/usr/lib/ipxe/qemu/efi-e1000.rom" "$into/usr/share/qemu/"
+cp -L "$root"/usr/lib/ipxe/qemu/efi-{e1000,rtl8139}.rom "$into/usr/share/qemu/"
 for name in trace-events-all; do [ ! -e "$root/usr/share/qemu/$name" ] || cp -L "$root/usr/share/qemu/$name" "$into/usr/share/qemu/"; done
 for folder in seabios qemu; do
   for file in "$root/usr/share/$folder"/{linuxboot*,multiboot*,kvmvapic,pvh}.bin; do
