@@ -65,6 +65,8 @@ struct DescriptorTests {
         let boot = ("</VirtualSystem>", #"<vmw:BootOrderSection vmw:instanceId="5" vmw:type="disk"/></VirtualSystem>"#)
 
         #expect(try machines().map(\.disks) == [["shop-disk1.vmdk", "shop-disk2.vmdk", "empty-3072M"]])
+        #expect(try machines((#"diskId="vmdisk2""#, #"diskId="vmdisk2" ovf:boot="true""#)) == machines(boot))
+        #expect(try machines(("ovf:/file/file3", ""), ("ovf:/disk/empty", "ovf:/file/file3"))[0].disks.last == "tools.iso")
         #expect(try machines(boot).map(\.disks) == [["shop-disk2.vmdk", "shop-disk1.vmdk", "empty-3072M"]])
     }
 

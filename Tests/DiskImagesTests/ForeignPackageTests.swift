@@ -129,6 +129,8 @@ struct ForeignPackageTests {
             ("sed -i 's/ffffffff/1234abcd/' erp.vmdk", "is a snapshot"), ("truncate -s 4M erp-flat.vmdk", "has only 4194304 of"),
             ("rm data-f0001", "data-f0001, which is missing"), ("ln -sf /etc/passwd erp-flat.vmdk", "leaves the folder"),
             ("sed -i 's,erp-flat.vmdk,../../etc/passwd,' erp.vmdk", "which is missing"),
+            ("truncate -s 10M erp-flat.vmdk", "only a part of"),
+            ("mkdir .ssh; cp erp-flat.vmdk .ssh/key; sed -i 's,erp-flat.vmdk,.ssh/key,' erp.vmdk", "hidden file"),
             ("sed -i 's,data.vmdk,erp.vmdk,' erp.vmx", "for two disks"),
         ])
     func refusesESXi(script: String, cause: String) throws {
@@ -201,7 +203,8 @@ struct ForeignPackageTests {
         arguments: [
             ("printf x | dd of=Ref:4/00000000 bs=1 seek=9999 conv=notrunc", "does not match its checksum"),
             ("printf x | dd of=Ref:4/00000002 bs=1 seek=9999 conv=notrunc", "does not match its checksum"),
-            ("rm Ref:4/00000008*", "8388608 bytes, but it has"),
+            ("rm Ref:4/00000008*", "8388608 bytes, but it has"), ("rm Ref:4/00000002", "has no block"),
+            ("rm Ref:4/00000002.xxhash", "has no checksum"),
         ])
     func refusesXVA(script: String, cause: String) async throws {
         _ = try makeXVA()
@@ -242,6 +245,14 @@ struct ForeignPackageTests {
         #expect(found.disks == [disk] && machine.domainType == .pv && machine.interfaces == [.init(network: "xenbr1")])
         #expect(Set(machine.omissions) == [.init(.setting, "bootloader"), .init(.setting, "device_model_args"), .init(.disk, "/dev/sdb")])
         #expect(machine.configuration.contains("hda") && !machine.configuration.contains("/bin"))
+    }
+
+    @Test("a raw disk that is shorter than its partitions needs an explicit request, although a descriptor names it")
+    func findsCutDisk() async throws {
+        try shell("truncate -s 8M a.img; echo ,6M | /sbin/sfdisk -q a.img; truncate -s 4M a.img")
+        try shell("echo \"name = 'a'; disk = ['file:/a.img,xvda,w']\" > vm.cfg; tar -czf a.tgz vm.cfg a.img")
+
+        #expect(try await tool.inspect(workshop.path("a.tgz"), name: "a.tgz").members.map(\.isUnrecognised) == [true])
     }
 
     // MARK: Firmware

@@ -20,7 +20,7 @@ struct PackageTests {
         let machine = try #require(contents.machines.first)
         #expect(machine.name == "shop & more" && machine.memory == Mebibytes(4_096) && machine.virtualCPUs == 2)
         #expect(machine.disks == ["shop-disk1.vmdk", "shop-disk2.vmdk", "empty-3072M"] && machine.drives == ["tools.iso"])
-        #expect(machine.interfaces.count == 1 && machine.omissions.isEmpty)
+        #expect(machine.interfaces.count == 1 && machine.omissions == [.init(.checksum, "tools.iso")])
         #expect(contents.members.map(\.size.count) == [8, 8, 3_072, 1])
         for member in contents.members {
             try await tool.convert(member, of: workshop.path("shop.ova"), to: workshop.path("\(member.name).draft")) { _ in }

@@ -10,6 +10,29 @@ struct ImportCommandTests {
 
     private func ovm(_ words: String...) throws -> ProgramScene.Outcome { try scene.run(words + ["--pool", SharedPool.file]) }
 
+    @Test("a kept upload is compared with --sha256, and a failed import leaves no machine")
+    func refuses() throws {
+        // The header is sound, but QEMU cannot decompress the data.
+        let script = """
+            yes | head -c 1M > a.raw; qemu-img convert -c -O qcow2 a.raw bad.qcow2
+            dd if=/dev/zero of=bad.qcow2 bs=64k seek=5 count=1 conv=notrunc
+            """
+        let shell = Process()
+        (shell.executableURL, shell.arguments, shell.currentDirectoryURL) = (
+            URL(filePath: "/bin/sh"), ["-ec", script], URL(filePath: scene.folder)
+        )
+        try shell.run()
+        shell.waitUntilExit()
+        let file = "\(scene.folder)/bad.qcow2"
+
+        let trial = try ovm("vm", "import", file, "--dry-run")
+        let other = try ovm("vm", "import", file, "--dry-run", "--sha256", String(repeating: "0", count: 64))
+        let failed = try ovm("vm", "import", file)
+
+        #expect(trial.status == 0 && other.status != 0 && failed.status == 1, "\(trial) \(other) \(failed)")
+        #expect(try ovm("vm", "show", "bad").status == 1 && ovm("disk", "rm", "bad.qcow2").status == 0)
+    }
+
     @Test("a folder of ESXi becomes a machine with the same bytes, and leaves no package behind")
     func importsFolder() throws {
         // The name of the data file is too long for a plain tar header.
@@ -20,7 +43,8 @@ struct ImportCommandTests {
             displayName = "erp"\nmemSize = "64"\nuuid.bios = "56 4d 6f ca 63 a5 a8 3e-13 ec 73 89 1d 94 89 23"
             scsi0:0.present = "TRUE"\nscsi0:0.fileName = "erp.vmdk"\nide1:0.present = "TRUE"\nide1:0.fileName = "setup.iso"
             ethernet0.present = "TRUE"\nethernet0.networkName = "VM Network"\nethernet0.generatedAddress = "00:0c:29:94:89:23"
-            """, "erp.vmdk": "# Disk DescriptorFile\nRW 4096 VMFS \"\(flat)\"\n", "setup.iso": "CD",
+            """, "erp.vmdk": "# Disk DescriptorFile\nRW 4096 VMFS \"\(flat)\"\n",
+            "setup.iso": String(repeating: " ", count: 0x8001) + "BEA01",
         ]
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         for (name, text) in files { try text.write(toFile: "\(folder)/\(name)", atomically: true, encoding: .utf8) }
@@ -28,6 +52,8 @@ struct ImportCommandTests {
 
         let trial = try ovm("vm", "import", folder, "--dry-run", "--map-network", "VM Network=xenbr0")
         let before = try ovm("vm", "show", "erp")
+        // The kept upload has the former descriptor.
+        try (files["erp.vmx", default: ""] + "\nnumvcpus = 2").write(toFile: "\(folder)/erp.vmx", atomically: true, encoding: .utf8)
         let made = try ovm("vm", "import", folder, "--map-network", "VM Network=xenbr0")
         let machine = try ovm("vm", "show", "erp", "-o", "json")
         let stored = try ovm("disk", "show", "erp-disk1", "-o", "json")

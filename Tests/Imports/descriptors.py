@@ -90,7 +90,7 @@ def read_ovf(data):
         "disks": sorted([capacity(disks[name]) for name in (used if of("17", "31") or len(systems) > 1 else disks)] + empty),
         "media": sum("/file/" in c.get("hostresource", "") for c in of("15", "16")),
         "networks": [n.get("connection") or "unnamed" for n in of("10")],
-        "macs": [n["address"].lower() for n in of("10") if n.get("address")] or None,
+        "macs": [n["address"].lower().replace("-", ":") for n in of("10") if n.get("address")] or None,
         "firmware": "uefi" if settings.get("firmware") == "efi" else "bios",
         "uuid": settings.get("uuid"),
     }

@@ -37,9 +37,10 @@ struct ExportTests {
     }
 
     private func operation(_ format: ExportFormat, _ disks: [ExportSource]) throws -> StorageOperation {
-        let hardware = ExportedHardware(
+        var hardware = ExportedHardware(
             name: try #require(VirtualMachineName("web")), size: MachineSize(memory: Mebibytes(1_536), virtualCPUs: 3),
             addresses: [0x00_16_3E_00_00_0A, 0], isUEFI: true)
+        hardware.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop", "a<b"])
         return .export(scene.volume("exports/file", number: 2), from: disks, ExportRecipe(format, disks: [], hardware: hardware))
     }
 
@@ -69,7 +70,9 @@ struct ExportTests {
         try shell(
             #"grep -q "ovf:size=\"$(stat -c %s web-disk1.vmdk)\"" web.ovf && grep -q 00:16:3e:00:00:0a web.ovf && grep -q efi web.ovf"#)
         let contents = try await DiskImageTool().inspect(scene.path("exports/file"), name: "web.ova")
-        #expect(contents.machines.map { [$0.memory.count, $0.virtualCPUs, $0.interfaces.count] } == [[1_536, 3, 2]])
+        let machine = try #require(contents.machines.first)
+        #expect(machine.memory.count == 1_536 && machine.virtualCPUs == 3 && machine.interfaces.map(\.network) == ["shop", "a_b"])
+        #expect(machine.uuid == UniqueIdentifier(high: 1, low: 2) && machine.system == .windows && machine.omissions.isEmpty)
         #expect(contents.members.map(\.size) == disks.map(\.size))
     }
 

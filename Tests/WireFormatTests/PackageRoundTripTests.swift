@@ -18,9 +18,13 @@ struct PackageRoundTripTests {
         machine.omissions = ImportOmission.Kind.allCases.map { ImportOmission($0, $0.rawValue) }
         let findings = StorageFindings(contents: PackageContents(members: [member], machines: [machine, PackagedMachine(name: "")]))
         let command = PoolCommand.storageReported(TaskID(7), server: ServerID(3), session: SessionNumber(1), attempt: 1, .done(findings))
-        let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1))
-        let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+        var export = ExportRequest(.ova, disks: [], to: .numbered(RepositoryID(1)))
+        export.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop"])
 
-        #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+        for command in [command, .machine(.numbered(VirtualMachineID(7)), .export(export))] {
+            let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1))
+            let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+        }
     }
 }

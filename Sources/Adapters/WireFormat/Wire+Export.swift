@@ -24,12 +24,24 @@ extension WireExportRequest {
         self.init()
         (format, disks, isUefi) = (request.format.rawValue, request.disks.map { WireExportedDisk($0) }, request.isUEFI)
         repository = WireField.text(request.repository)
+        if let known = request.guest { guest = WireExportedGuest(known) }
     }
 
     func model() throws(WireError) -> ExportRequest {
-        ExportRequest(
+        var request = ExportRequest(
             try WireField.exportFormat(format), disks: disks.map(\.model), to: try WireField.repository(repository), isUEFI: isUefi)
+        request.guest = hasGuest ? guest.model : nil
+        return request
     }
+}
+
+extension WireExportedGuest {
+    fileprivate init(_ guest: ExportedGuest) {
+        self.init()
+        (uuid, system, networks) = (WireUuid(guest.uuid), guest.system?.rawValue ?? "", guest.networks)
+    }
+
+    fileprivate var model: ExportedGuest { ExportedGuest(uuid: uuid.model, system: GuestSystem(rawValue: system), networks: networks) }
 }
 
 extension WireExportRecipe {
@@ -39,14 +51,16 @@ extension WireExportRecipe {
         (format, disks) = (recipe.format.rawValue, recipe.disks.map { WireExportedDisk($0) })
         (machineName, addresses, isUefi) = (hardware.name.text, hardware.addresses, hardware.isUEFI)
         (memoryMebibytes, virtualCpus) = (Int64(hardware.size.memory.count), Int64(hardware.size.virtualCPUs))
+        if let known = hardware.guest { guest = WireExportedGuest(known) }
     }
 
     func model() throws(WireError) -> ExportRecipe {
         let size = MachineSize(
             memory: try WireField.size(memoryMebibytes, "export.memory_mebibytes"),
             virtualCPUs: try WireField.amount(virtualCpus, "export.virtual_cpus"))
-        let hardware = ExportedHardware(
+        var hardware = ExportedHardware(
             name: try WireField.machineName(machineName, "export.machine_name"), size: size, addresses: addresses, isUEFI: isUefi)
+        hardware.guest = hasGuest ? guest.model : nil
         return ExportRecipe(try WireField.exportFormat(format), disks: disks.map(\.model), hardware: hardware)
     }
 }

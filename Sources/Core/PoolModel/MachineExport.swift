@@ -34,12 +34,27 @@ package struct ExportRequest: Hashable, Sendable {
     package let repository: RepositoryReference
     /// Whether the vm.cfg asks for UEFI.
     package let isUEFI: Bool
+    package var guest: ExportedGuest?
 
     package init(_ format: ExportFormat, disks: [ExportedDisk], to repository: RepositoryReference, isUEFI: Bool = false) {
         self.format = format
         self.disks = disks
         self.repository = repository
         self.isUEFI = isUEFI
+    }
+}
+
+/// The values that an import needs to make the same machine again. Exports have them since data format 5.
+package struct ExportedGuest: Hashable, Sendable {
+    package let uuid: UniqueIdentifier
+    package let system: GuestSystem?
+    /// The network of each interface.
+    package let networks: [String]
+
+    package init(uuid: UniqueIdentifier, system: GuestSystem?, networks: [String]) {
+        self.uuid = uuid
+        self.system = system
+        self.networks = networks
     }
 }
 
@@ -50,6 +65,7 @@ package struct ExportedHardware: Hashable, Sendable {
     /// The MAC address of each network interface, in 48 bits. 0 if the interface has none yet.
     package let addresses: [UInt64]
     package let isUEFI: Bool
+    package var guest: ExportedGuest?
 
     package init(name: VirtualMachineName, size: MachineSize, addresses: [UInt64], isUEFI: Bool) {
         self.name = name

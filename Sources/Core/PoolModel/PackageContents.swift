@@ -2,8 +2,8 @@
 package struct PackageContents: Hashable, Sendable {
     /// The disk images and ISO files. At most 64.
     package let members: [PackageMember]
-    /// The machine that the package describes, once for each size that it offers. The first one is the default. Empty if the package is
-    /// a single disk image.
+    /// The machine that the package describes, once for each size that it offers, with the default first. Then the same for each further
+    /// machine, which has another name. Empty if the package is a single disk image.
     package let machines: [PackagedMachine]
 
     package init(members: [PackageMember], machines: [PackagedMachine] = []) {
@@ -39,7 +39,7 @@ package struct PackageMember: Hashable, Sendable {
     package let length: Int64
     /// The size of the disk that a guest sees.
     package let size: Mebibytes
-    /// Whether it is raw data without a known and complete partition table or file system. Only an explicit request imports it.
+    /// Whether it is raw data that is unknown or incomplete. Only an explicit request imports it.
     package var isUnrecognised = false
     /// Whether it is compressed or in pieces. Then it has no place within the package, and `length` counts its unpacked bytes.
     package var isPacked = false
@@ -143,6 +143,10 @@ package struct ImportOmission: Hashable, Sendable {
         case licence
         /// The memory of a suspended machine, or a snapshot.
         case state
+        /// The writes of a machine that was not shut down.
+        case running
+        /// The comparison of a disk that the package's list of checksums lacks.
+        case checksum
     }
 
     package let kind: Kind

@@ -144,7 +144,7 @@ extension PoolCommand {
             1
         case .machine(_, let request):
             switch request {
-            case .export: 4
+            case .export(let export): export.guest == nil ? 4 : 5
             case .start, .stop, .reboot, .pause, .unpause, .suspend, .resume, .migrate, .change, .changeDevice, .putTag, .deleteTag,
                 .openConsole, .resetStatus, .lock, .assign, .delete:
                 1

@@ -102,6 +102,27 @@ struct ImportRouteTests {
         #expect(await scene.gateway.state.appliedIndex == before)
     }
 
+    @Test("the package of an administrator is not for everybody")
+    func keepsPackagePrivate() async throws {
+        let contents = PackageContents(members: [], machines: [PackagedMachine(name: "payroll")])
+
+        let package = try await storage.make(
+            #"{"name": "payroll.ova", "kind": "package", "upload": {"bytes": 100}}"#,
+            StorageFindings(size: Mebibytes(1), contents: contents))
+
+        #expect(!package.approved)
+    }
+
+    @Test("a guest gets no address from the range of its network, because it has its own")
+    func keepsAddresses() async throws {
+        _ = try await scene.send("POST", "/v1/networks", #"{"name": "lan", "kind": "private", "settings": {"ranges": ["10.0.0.5-9/24"]}}"#)
+
+        let made = try #require(try await send(Self.mapping.replacing("shop", with: "lan")).made)
+
+        let machine = try #require(await VirtualMachineName(made.name).flatMap(scene.gateway.state.machine))
+        #expect(machine.requirements.interfaces.map(\.settings.addresses.count) == [0, 0] && made.notes.contains { $0.contains("--ip") })
+    }
+
     @Test("a package with several machines needs a choice")
     func choosesMachine() async throws {
         let machines = ["web", "db"].map { PackagedMachine(name: $0, memory: Mebibytes(64), virtualCPUs: 1) }

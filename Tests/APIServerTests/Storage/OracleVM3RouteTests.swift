@@ -102,4 +102,20 @@ struct OracleVM3RouteTests {
         #expect(answer.status == status, "\(answer.text)")
         #expect(await storage.scene.gateway.state.appliedIndex == index)
     }
+
+    @Test("a template with a program of the server is named, and not approved")
+    func distrustsTemplates() async throws {
+        let storage = try await Self.scene()
+        for (name, loader) in [("usual", "/usr/bin/pygrub"), ("evil", "/bin/sh")] {
+            storage.volumes.add("VirtualDisks/\(name).img", bytes: 1 << 20)
+            let disk = "file:/OVS/Repositories/\(Self.identifier)/VirtualDisks/\(name).img,xvda,w"
+            storage.volumes.add("Templates/\(name)/vm.cfg", text: "name = '\(name)'; bootloader = '\(loader)'; disk = ['\(disk)']")
+        }
+
+        let adoption = try await Self.adopt(storage, Self.mapping)
+
+        let templates = try await storage.scene.send("GET", "/v1/templates").document(Page<TemplateDocument>.self).elements
+        #expect(templates.map { "\($0.name) \($0.approved)" } == ["evil false", "usual true"])
+        #expect(adoption.objects.filter { $0.notes.contains { $0.contains("as root") } }.map(\.name) == ["evil"])
+    }
 }

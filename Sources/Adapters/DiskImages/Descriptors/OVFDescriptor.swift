@@ -9,7 +9,7 @@ struct OVFDescriptor {
     private static let known: Set<String> = [
         "Info", "Name", "References", "Strings", "DiskSection", "NetworkSection", "DeploymentOptionSection", "VirtualSystem",
         "VirtualSystemCollection", "VirtualHardwareSection", "OperatingSystemSection", "AnnotationSection", "ProductSection", "EulaSection",
-        "BootOrderSection", "StartupSection", "Machine",
+        "BootOrderSection", "StartupSection", "Machine", "Description", "BiosType",
     ]
     /// VMware's settings that matter to a guest if they are on.
     private static let features = ["nestedHVEnabled", "flags.vbsEnabled", "flags.vvtdEnabled", "vPMCEnabled", "sevEnabled"]
@@ -23,6 +23,7 @@ struct OVFDescriptor {
     private let hardware: XMLElement
     private let files: [String: XMLElement]
     private let disks: [XMLElement]
+    private let properties: [String: XMLElement]
 
     static func read(_ folder: PackageFolder) throws(VolumeError) -> DescribedPackage {
         let envelope = try XMLReader.read(folder.descriptor)
@@ -56,6 +57,8 @@ struct OVFDescriptor {
         let listed = levels[0].child("References")?.children("File") ?? []
         files = Dictionary(listed.map { ($0.attributes["id"] ?? "", $0) }) { first, _ in first }
         disks = levels.flatMap { $0.sections("DiskSection") }.flatMap { $0.children("Disk") }
+        let declared = levels.flatMap { $0.sections("ProductSection") }.flatMap { $0.children("Property") }
+        properties = Dictionary(declared.map { ($0.attributes["key"] ?? "", $0) }) { _, inner in inner }
         guard max(hardware.children.count, disks.count) <= Self.mostItems else {
             throw folder.descriptor.refusal("has more than \(Self.mostItems) devices", Self.advice)
         }
@@ -66,9 +69,9 @@ struct OVFDescriptor {
 
     /// Each machine, behind the elements around it.
     private static func systems(in element: XMLElement) -> [[XMLElement]] {
-        (element.sections("VirtualSystem").map { [$0] } + element.sections("VirtualSystemCollection").flatMap(systems)).map {
-            [element] + $0
-        }
+        element.children.flatMap { child in
+            child.sectionName == "VirtualSystem" ? [[child]] : child.sectionName == "VirtualSystemCollection" ? systems(in: child) : []
+        }.map { [element] + $0 }
     }
 
     /// Adds the machine in its size. Returns the identifiers of its disks.
@@ -89,8 +92,13 @@ struct OVFDescriptor {
         let virtualBox = system.child("Machine")
         var machine = PackagedMachine(name: system.value("Name") ?? system.attributes["id"] ?? "")
         machine.summary = levels.reversed().lazy.compactMap { $0.sections("AnnotationSection").first?.value("Annotation") }.first ?? ""
-        machine.uuid = (setting("uuid") ?? virtualBox?.attributes["uuid"]).flatMap(UniqueIdentifier.init(loosely:))
+        if machine.summary.isEmpty { machine.summary = system.value("Description") ?? "" }
+        machine.uuid = (setting("uuid") ?? virtualBox?.attributes["uuid"] ?? system.attributes["id"]).flatMap(
+            UniqueIdentifier.init(loosely:))
         machine.useFirmware(named: setting("firmware") ?? virtualBox?.child("Hardware")?.child("Firmware")?.attributes["type"])
+        // oVirt: 2 is UEFI, and 3 is UEFI with Secure Boot.
+        if let type = system.value("BiosType"), type == "2" || type == "3" { machine.firmware = .uefi }
+        if system.value("BiosType") == "3" { machine.omit(.secureBoot) }
         machine.system = system.sections("OperatingSystemSection").first.flatMap(Self.system)
         if setting("bootOptions.efiSecureBootEnabled")?.lowercased() == "true" { machine.omit(.secureBoot) }
         if virtualBox?.child("Hardware")?.child("TrustedPlatformModule") != nil { machine.omit(.tpm) }
@@ -101,7 +109,6 @@ struct OVFDescriptor {
         let advanced = hardware.children("ExtraConfig").compactMap { $0.attributes["key"] }.filter { $0 != "nvram" && $0 != "firmware" }
         if !advanced.isEmpty { machine.omit(.setting, "ExtraConfig") }
         if system.sections("VirtualHardwareSection").count > 1 { machine.omit(.setting, "a further VirtualHardwareSection") }
-        let properties = levels.flatMap { $0.sections("ProductSection") }.flatMap { $0.children("Property") }
         if !properties.isEmpty { machine.omit(.properties, "\(properties.count)") }
         for section in levels.flatMap(\.children) {
             if section.sectionName == "EulaSection" { machine.omit(.licence) }
@@ -158,6 +165,8 @@ struct OVFDescriptor {
                         ?? adapters.dropFirst(machine.interfaces.count).first?.attributes["MACAddress"],
                     isConnected: item["AutomaticAllocation"] != "false")
             case .cd, .dvd:
+                // The package is refused for so many drives.
+                guard drives.count <= PackagedMachine.mostElements else { continue }
                 let resource = item["HostResource"]
                 let identifier = resource.map(PackageFolder.lastPart)
                 let entry = identifier.flatMap { name in files[disk(name)?.attributes["fileRef"] ?? name] }
@@ -186,7 +195,11 @@ struct OVFDescriptor {
         let first = system.sections("BootOrderSection").filter { $0.attributes["type"] == "disk" }.compactMap {
             $0.attributes["instanceId"]
         }
-        let drives = PackagedMachine.inBootOrder(OVFItem.disks(among: items), first: first, by: \.identifier)
+        let ordered = OVFItem.disks(among: items)
+        // oVirt marks the boot disk in its item, or in the list of disks.
+        let bootable = Set(disks.filter { $0.isOn("boot") }.compactMap { $0.attributes["diskId"] })
+        let marked = ordered.filter { $0["BootOrder"] == "1" || bootable.contains(PackageFolder.lastPart(of: $0["HostResource"] ?? "")) }
+        let drives = PackagedMachine.inBootOrder(ordered, first: Array((first + marked.map(\.identifier)).prefix(64)), by: \.identifier)
         var found: [(identifier: String?, image: PackageImage)] = []
         guard hardware.children.contains(where: { $0.value("HostResource") != nil }) || !drives.isEmpty || !isAlone else {
             for disk in disks { found.append((disk.attributes["diskId"], try image(of: disk, &machine))) }
@@ -200,7 +213,11 @@ struct OVFDescriptor {
             }
             let identifier =
                 resource.firstRange(of: "/disk/").map { String(resource[$0.upperBound...]) } ?? PackageFolder.lastPart(of: resource)
-            guard let disk = disk(identifier) else { throw refusal("uses the disk \(PlainText.shown(resource)), but does not describe it") }
+            // A drive may also name a file without a description of its disk.
+            let direct = files[identifier].map { _ in XMLElement(name: "Disk", attributes: ["diskId": identifier, "fileRef": identifier]) }
+            guard let disk = disk(identifier) ?? direct else {
+                throw refusal("uses the disk \(PlainText.shown(resource)), but does not describe it")
+            }
             if found.contains(where: { $0.identifier == identifier }) {
                 machine.omit(.device, drive.label)
             } else {
@@ -234,10 +251,8 @@ struct OVFDescriptor {
     private func resolved(_ text: String, size: String) -> String {
         guard text.hasPrefix("${"), text.hasSuffix("}") else { return text }
         let key = String(text.dropFirst(2).dropLast())
-        let property = levels.reversed().lazy.flatMap { $0.sections("ProductSection") }.flatMap(\.children).first {
-            $0.attributes["key"] == key
-        }
-        return (property?.children("Value").last { $0.applies(to: size) } ?? property)?.attributes["value"] ?? ""
+        let property = properties[key]
+        return (property?.children.prefix(100).last { $0.name == "Value" && $0.applies(to: size) } ?? property)?.attributes["value"] ?? ""
     }
 
     private func file(_ entry: XMLElement) throws(VolumeError) -> ForeignBytes? {

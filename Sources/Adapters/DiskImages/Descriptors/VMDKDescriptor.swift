@@ -7,7 +7,7 @@ enum VMDKDescriptor {
     private static let mostExtents = 900
 
     static func isDescriptor(_ file: ForeignBytes) throws(VolumeError) -> Bool {
-        guard file.length <= 1 << 20 else { return false }
+        guard file.length <= 128 << 10 else { return false }
         let start = String(decoding: try file.bytes(at: 0, most: 64), as: UTF8.self).drop { $0.isWhitespace || $0 == "\u{FEFF}" }
         return start.hasPrefix("# Disk Descr") || start.hasPrefix("version=")
     }
@@ -46,6 +46,9 @@ enum VMDKDescriptor {
                 guard let data = try folder.file(String(parts[1])) else { throw folder.lacks(String(parts[1])) }
                 guard data.length >= start + length else {
                     throw data.refusal("has only \(data.length) of its \(start + length) bytes", "Copy the file again.")
+                }
+                guard extents.count > 1 || data.length < start + length + (1 << 20) else {
+                    throw file.refusal("describes only a part of \(PlainText.shown(data.name))", "Copy both files again.")
                 }
                 let extent = try data.part(at: start, length: length, name: data.name)
                 // QEMU can read one whole file where it lies.

@@ -9,6 +9,14 @@ struct VMXDescriptor {
     private static let replaced = buses + ["ethernet", "pcibridge", "svga", "vmci", "hpet", "usb:", "usb_xhci:", "ehci:", "vtpm"]
     private static let features = ["vhv.enable", "vvtd.enable", "windows.vbs.enabled", "vpmc.enable"]
 
+    /// Parts of keys that matter to a guest or to its neighbours, unless they have one of the neutral values.
+    private static let tunings = [
+        "sched.cpu.min", "sched.cpu.max", "sched.cpu.affinity", "sched.mem.min", "sched.mem.max", ".throughputcap", ".bandwidthcap",
+        ".sharedbus", "guestinfo.", "disk.enableuuid", "rtc.difffromutc", "bios.bootorder", "cpuid.corespersocket",
+    ]
+    private static let neutral = ["", "0", "-1", "none", "off", "all", "false", "unlimited"]
+    private static let mostKeys = 10_000
+
     private let folder: PackageFolder
     /// The keys are in lower case.
     private var values: [String: String] = [:]
@@ -20,8 +28,10 @@ struct VMXDescriptor {
         for line in try folder.descriptor.text().split(whereSeparator: \.isNewline) {
             guard let equals = line.firstIndex(of: "="), line.first(where: { !$0.isWhitespace }) != "#" else { continue }
             let rest = line[equals...].dropFirst().drop(while: \.isWhitespace)
-            let value = rest.first == "\"" ? rest.dropFirst().prefix { $0 != "\"" } : rest.prefix { !$0.isWhitespace }
-            values[line[..<equals].lowercased().filter { !$0.isWhitespace }] = PlainText.unescaped(String(value), after: "|")
+            let whole = rest.first == "\"" ? rest.dropFirst().prefix { $0 != "\"" } : rest.prefix { !$0.isWhitespace }
+            let value = String(decoding: whole.utf8.prefix(XMLElement.longestText), as: UTF8.self)
+            values[line[..<equals].lowercased().filter { !$0.isWhitespace }] = PlainText.unescaped(value, after: "|")
+            guard values.count <= Self.mostKeys else { throw folder.descriptor.refusal("has too many settings", "Check the file.") }
         }
     }
 
@@ -32,7 +42,8 @@ struct VMXDescriptor {
         guard values["encryption.keysafe"] == nil || values["memsize"] != nil else {
             throw file.refusal("is encrypted", "Decrypt the machine in VMware, then copy its folder again.")
         }
-        guard let memory = values["memsize"].flatMap({ Int($0) }), memory > 0, let processors = Int(values["numvcpus"] ?? "1"), processors > 0
+        guard let memory = values["memsize"].flatMap({ Int($0) }), memory > 0, let processors = Int(values["numvcpus"] ?? "1"),
+            processors > 0
         else { throw file.refusal("has no valid `memSize` or `numvcpus`", "Check that it is the whole .vmx file of the machine.") }
         var machine = PackagedMachine(name: values["displayname"] ?? "", memory: Mebibytes(memory), virtualCPUs: processors)
         machine.summary = values["annotation"] ?? ""
@@ -44,14 +55,19 @@ struct VMXDescriptor {
         addOmissions(of: devices, to: &machine)
         for device in devices where device.hasPrefix("ethernet") {
             let isStatic = values["\(device).addresstype"]?.lowercased() == "static"
-            let network = ["networkname", "dvs.portgroupid", "opaquenetwork.id", "vnet", "connectiontype"].compactMap { values["\(device).\($0)"] }
+            let network = ["networkname", "dvs.portgroupid", "opaquenetwork.id", "vnet", "connectiontype"].compactMap {
+                values["\(device).\($0)"]
+            }
             machine.addInterface(
-                in: network.first ?? "", address: values["\(device).\(isStatic ? "address" : "generatedaddress")"] ?? values["\(device).address"],
+                in: network.first ?? "",
+                address: values["\(device).\(isStatic ? "address" : "generatedaddress")"] ?? values["\(device).address"],
                 isConnected: values["\(device).startconnected"] == nil || isOn("\(device).startconnected"))
         }
         // A device on a controller that is switched off does not exist.
         let attached = Self.buses.flatMap { bus in
-            devices.filter { $0.hasPrefix(bus) && $0.contains(":") }.sorted { Self.place(of: $0).lexicographicallyPrecedes(Self.place(of: $1)) }
+            devices.filter { $0.hasPrefix(bus) && $0.contains(":") }.sorted {
+                Self.place(of: $0).lexicographicallyPrecedes(Self.place(of: $1))
+            }
         }.filter { device in
             let key = "\(device.prefix { $0 != ":" }).present"
             return values[key] == nil || isOn(key)
@@ -94,11 +110,13 @@ struct VMXDescriptor {
         if let state = values["checkpoint.vmstate"], !state.isEmpty { machine.omit(.state, state) }
         for device in devices where !Self.replaced.contains(where: device.hasPrefix) { machine.omit(.device, device) }
         for key in Self.features where isOn(key) { machine.omit(.setting, key) }
-        for (key, usual) in [("cpuid.corespersocket", 1), ("sched.cpu.min", 0), ("sched.mem.min", 0)] {
-            if values[key].flatMap({ Int($0) }) ?? 0 > usual { machine.omit(.setting, key) }
-        }
-        for key in values.keys.filter({ $0.hasSuffix(".sharedbus") }).sorted() where values[key]?.lowercased() != "none" {
-            machine.omit(.setting, key)
+        if values["cleanshutdown"]?.lowercased() == "false" { machine.omit(.running) }
+        for (key, value) in values.sorted(by: { $0.key < $1.key }) {
+            let isNeutral = Self.neutral.contains(value.lowercased()) || key == "cpuid.corespersocket" && value == "1"
+            if !isNeutral, Self.tunings.contains(where: key.contains) { machine.omit(.setting, key) }
+            // VMware marks a disk that was removed. Without any mark, the file was probably cut.
+            let isUnmarked = key.hasSuffix(".filename") && values["\(key.dropLast("filename".count))present"] == nil
+            if isUnmarked, value.lowercased().hasSuffix(".vmdk") { machine.omit(.unusedDisk, value) }
         }
     }
 }

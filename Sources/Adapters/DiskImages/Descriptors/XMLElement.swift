@@ -1,5 +1,8 @@
 /// An element of an XML document. Names have no prefix.
 struct XMLElement: Hashable {
+    /// Longer texts and values are cut. A descriptor can name one of them a thousand times, and each use would be a copy.
+    static let longestText = 4_096
+
     let name: String
     let attributes: [String: String]
     private(set) var children: [XMLElement] = []
@@ -7,11 +10,15 @@ struct XMLElement: Hashable {
 
     init(name: String, attributes: [String: String]) {
         self.name = name
-        self.attributes = attributes
+        self.attributes = attributes.mapValues { Self.cut($0, to: Self.longestText) }
     }
 
     mutating func add(_ child: XMLElement) { children.append(child) }
-    mutating func add(_ text: String) { self.text += text }
+    mutating func add(_ text: String) { self.text += Self.cut(text, to: max(0, Self.longestText - self.text.utf8.count)) }
+
+    private static func cut(_ text: String, to count: Int) -> String {
+        text.utf8.count <= count ? text : String(decoding: text.utf8.prefix(count), as: UTF8.self)
+    }
 
     func children(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
     func child(_ name: String) -> XMLElement? { children.first { $0.name == name } }

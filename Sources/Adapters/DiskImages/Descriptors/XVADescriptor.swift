@@ -41,6 +41,8 @@ struct XVADescriptor {
         if all.count > 1 { machine.omit(.state, "snapshots") }
         for interface in records("VIFs", of: source, by: "device") {
             machine.addInterface(in: record(interface.word("network"))?.word("name_label") ?? "", address: interface.word("MAC"))
+            if !interface.word("qos_algorithm_type").isEmpty { machine.omit(.setting, "rate limit of an interface") }
+            if ["locked", "disabled"].contains(interface.word("locking_mode")) { machine.omit(.setting, "locking mode of an interface") }
         }
         var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
         let devices = records("VBDs", of: source, by: "userdevice")
@@ -64,6 +66,9 @@ struct XVADescriptor {
             disks.append(PackageImage(.raw, ForeignBytes(content, name: reference, isPacked: true)))
             if disk.isOn("sharable") { machine.omit(.sharing, disk.word("name_label")) }
             if device.word("mode") == "RO" { machine.omit(.setting, "read-only mode of \(disk.word("name_label"))") }
+        }
+        for reference in blocks.keys.sorted() where !disks.contains(where: { $0.name == reference }) {
+            machine.omit(.unusedDisk, reference)
         }
         var package = DescribedPackage(of: file)
         try package.add(machine, disks: disks, drives: drives)
@@ -92,6 +97,14 @@ struct XVADescriptor {
         machine.system = words.lazy.compactMap { $0.flatMap(GuestSystem.init(describedAs:)) }.first
         if source.member("platform")?.isOn("secureboot") == true { machine.omit(.secureBoot) }
         if Int(source.member("platform")?.word("cores-per-socket") ?? "") ?? 1 > 1 { machine.omit(.setting, "cores-per-socket") }
+        for (key, usual) in [
+            ("VCPUs_max", "\(processors)"), ("memory_static_max", "\(bytes)"), ("ha_restart_priority", ""), ("order", "0"),
+        ] {
+            if !["", usual].contains(source.word(key)) { machine.omit(.setting, key) }
+        }
+        if source.member("VCPUs_params")?.child("struct")?.children.isEmpty == false { machine.omit(.setting, "VCPUs_params") }
+        if source.member("tags")?.elements.isEmpty == false { machine.omit(.setting, "tags") }
+        if Int(source.member("platform")?.word("timeoffset") ?? "") ?? 0 != 0 { machine.omit(.setting, "timeoffset") }
         if machine.firmware == .uefi { machine.omit(.variables) }
         if source.word("power_state") == "Suspended" { machine.omit(.state, "memory") }
         if source.member("VTPMs")?.elements.isEmpty == false { machine.omit(.tpm) }

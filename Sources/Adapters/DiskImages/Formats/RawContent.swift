@@ -18,6 +18,11 @@ enum RawContent {
         return false
     }
 
+    /// Whether the data is certainly not a whole disk.
+    static func isCut(_ data: ForeignBytes) throws(VolumeError) -> Bool {
+        try data.length % ImageHeader.sectorBytes != 0 || statedSize(of: data) ?? 0 > Double(data.length)
+    }
+
     /// The size in bytes that a partition table or a file system needs. A product of foreign numbers may be too large for an integer.
     private static func statedSize(of data: ForeignBytes) throws(VolumeError) -> Double? {
         var start = try data.bytes(at: 0, most: 4_608)

@@ -9,6 +9,10 @@ package struct LooseFiles: Sendable {
     package let folder: String
     /// The paths within the folder, with the descriptor first.
     package let names: [String]
+    /// The disks and ISO files of the folder that the descriptor does not name.
+    package let unused: [String]
+    /// Whether the folder has the swap file or a lock of a machine that runs.
+    package let isInUse: Bool
 
     /// - Parameter path: a descriptor, or the folder with one.
     /// - Returns: nil for any other file, which is uploaded as it is.
@@ -22,15 +26,29 @@ package struct LooseFiles: Sendable {
             var isFolder = false
             guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), !isFolder else { return nil }
             // A stranger's descriptor and links could make an operator upload any of his files.
+            guard !name.split(separator: "/").contains(where: { $0.hasPrefix(".") }) else {
+                throw descriptor.refusal("names the hidden file \(PlainText.shown(name))", "Do not import it unless you trust its author.")
+            }
             guard URL(filePath: path).resolvingSymlinksInPath().path().hasPrefix(root.hasSuffix("/") ? root : "\(root)/") else {
-                throw VolumeError(.other, "\(PlainText.shown(name)) is a link that leaves the folder. Replace the link by a copy of the file.")
+                throw VolumeError(
+                    .other, "\(PlainText.shown(name)) is a link that leaves the folder. Replace the link by a copy of the file.")
             }
             return ForeignBytes(try OpenImage(path, name: name), name: name)
         }
         _ = try format.read(files)
-        if format == .ovf { _ = try files.file("\(name.dropLast(4)).mf") }
+        let all = try Self.files(in: folder)
+        // The other files of a shared folder belong to other machines.
+        let own = format != .vmdk && all.count(where: format.matches) == 1 ? all : []
+        let manifests =
+            all.filter { $0.lowercased() == "\(name.dropLast(4).lowercased()).mf" } + own.filter { $0.lowercased().hasSuffix(".mf") }
+        if format == .ovf, let manifest = manifests.first { _ = try files.file(manifest) }
         self.folder = folder
         names = files.used
+        unused = own.filter { name in
+            !files.used.contains(name) && !name.hasSuffix("-ctk.vmdk")
+                && [".vmdk", ".iso", ".img"].contains(where: name.lowercased().hasSuffix)
+        }
+        isInUse = own.contains { $0.hasSuffix(".vswp") || $0.hasSuffix(".lck") }
     }
 
     private static func descriptor(at path: String) throws(VolumeError) -> (folder: String, name: String, format: DescriptorFormat)? {
@@ -41,13 +59,15 @@ package struct LooseFiles: Sendable {
             let folder = name == path ? "." : String(path.dropLast(name.count))
             return DescriptorFormat.allCases.first { $0.matches(name) }.map { (folder, name, $0) }
         }
-        let names: [String]
-        do { names = try FileManager.default.contentsOfDirectory(atPath: path).filter { !$0.hasPrefix(".") }.sorted() } catch {
-            throw VolumeError(.other, "The folder \(path) cannot be read. Check its permissions.")
-        }
-        guard let (name, format) = try DescriptorFormat.choose(among: names, in: path) else {
+        guard let (name, format) = try DescriptorFormat.choose(among: try files(in: path), in: path) else {
             throw VolumeError(.other, "The folder \(path) has no .ovf, .vmx or vm.cfg file. Name the file that you want to import.")
         }
         return (path, name, format)
+    }
+
+    private static func files(in folder: String) throws(VolumeError) -> [String] {
+        do { return try FileManager.default.contentsOfDirectory(atPath: folder).filter { !$0.hasPrefix(".") }.sorted() } catch {
+            throw VolumeError(.other, "The folder \(folder) cannot be read. Check its permissions.")
+        }
     }
 }

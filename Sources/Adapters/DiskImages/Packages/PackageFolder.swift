@@ -10,13 +10,17 @@ final class PackageFolder {
     /// The folder of the descriptor, with a slash at its end. It may be empty.
     private let base: String
 
+    private var known: Set<String>
+    /// Bounds the work of a reader, which cannot be cancelled.
+    private var lookups = 50_000
+
     private static let mostChunks = 900
 
     /// - Parameter find: returns the file with a path, which has no `..`. The file's name is that path.
     init(around descriptor: ForeignBytes, find: @escaping (String) throws(VolumeError) -> ForeignBytes?) {
         self.descriptor = descriptor
         self.find = find
-        used = [descriptor.name]
+        (used, known) = ([descriptor.name], [descriptor.name])
         base = String(decoding: descriptor.name.utf8.dropLast(Self.lastPart(of: descriptor.name).utf8.count), as: UTF8.self)
     }
 
@@ -27,6 +31,8 @@ final class PackageFolder {
 
     /// Finds the file that a descriptor names. A file of another folder, datastore or web server counts if it lies beside the descriptor.
     func file(_ reference: String) throws(VolumeError) -> ForeignBytes? {
+        lookups -= 1 + reference.utf8.count / 64
+        guard lookups >= 0 else { throw descriptor.refusal("names too many files", "Export the machine again.") }
         let decoded = PlainText.unescaped(reference, after: "%")
         for candidate in [reference, decoded, Self.lastPart(of: reference), Self.lastPart(of: decoded)] {
             let parts = candidate.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
@@ -34,7 +40,7 @@ final class PackageFolder {
             guard !parts.isEmpty, parts.allSatisfy({ !$0.isEmpty && $0 != ".." && !$0.utf8.contains(0) }),
                 let file = try find(base + parts.joined(separator: "/"))
             else { continue }
-            if !used.contains(file.name) { used.append(file.name) }
+            if known.insert(file.name).inserted { used.append(file.name) }
             return file
         }
         return nil

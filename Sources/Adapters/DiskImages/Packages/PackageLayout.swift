@@ -79,7 +79,19 @@ package struct PackageLayout: Sendable {
             ovf:format="http://www.vmware.com/interfaces/specifications/vmdk.html#streamOptimized"/>
             """
         }
-        let firmware = hardware.isUEFI ? [#"      <vmw:Config ovf:required="false" vmw:key="firmware" vmw:value="efi"/>"#] : []
+        let settings = [("firmware", hardware.isUEFI ? "efi" : "bios"), ("uuid", hardware.guest?.uuid.description)].compactMap {
+            key, value in
+            value.map { #"      <vmw:Config ovf:required="false" vmw:key="\#(key)" vmw:value="\#($0)"/>"# }
+        }
+        let networks = Set(hardware.addresses.indices.map(network)).sorted().map {
+            #"    <Network ovf:name="\#($0)"><Description>A network</Description></Network>"#
+        }
+        let system =
+            switch hardware.guest?.system {
+            case .windows: #"ovf:id="1" vmw:osType="windows9Server64Guest""#
+            case .linux: #"ovf:id="101" vmw:osType="otherLinux64Guest""#
+            case .other, nil: #"ovf:id="102" vmw:osType="otherGuest64""#
+            }
         let schemas = "http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2"
         return """
             <?xml version="1.0" encoding="UTF-8"?>
@@ -96,12 +108,12 @@ package struct PackageLayout: Sendable {
               </DiskSection>
               <NetworkSection>
                 <Info>The networks</Info>
-                <Network ovf:name="VM Network"><Description>The network of all interfaces</Description></Network>
+            \(networks.joined(separator: "\n"))
               </NetworkSection>
               <VirtualSystem ovf:id="\(hardware.name)">
                 <Info>A virtual machine</Info>
                 <Name>\(hardware.name)</Name>
-                <OperatingSystemSection ovf:id="102" vmw:osType="otherGuest64"><Info>Any system with 64 bits</Info></OperatingSystemSection>
+                <OperatingSystemSection \(system)><Info>A system with 64 bits</Info></OperatingSystemSection>
                 <VirtualHardwareSection>
                   <Info>The hardware</Info>
                   <System>
@@ -110,12 +122,18 @@ package struct PackageLayout: Sendable {
                     <vssd:VirtualSystemIdentifier>\(hardware.name)</vssd:VirtualSystemIdentifier>
                     <vssd:VirtualSystemType>vmx-13</vssd:VirtualSystemType>
                   </System>
-            \((items + firmware).joined(separator: "\n"))
+            \((items + settings).joined(separator: "\n"))
                 </VirtualHardwareSection>
               </VirtualSystem>
             </Envelope>
 
             """
+    }
+
+    /// The network of an interface, without characters that mean something in XML.
+    private func network(_ index: Int) -> String {
+        guard let name = hardware.guest?.networks.dropFirst(index).first else { return "VM Network" }
+        return String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) ? $0 : "_" })
     }
 
     private var items: [String] {
@@ -140,7 +158,7 @@ package struct PackageLayout: Sendable {
                 ["AddressOnParent": "\(Self.connections[place])", "HostResource": "ovf:/disk/disk\(index + 1)", "Parent": "\(parent)"])
         }
         for (index, address) in hardware.addresses.enumerated() {
-            var properties = ["AutomaticAllocation": "true", "Connection": "VM Network", "ResourceSubType": "E1000"]
+            var properties = ["AutomaticAllocation": "true", "Connection": network(index), "ResourceSubType": "E1000"]
             let octets = (0..<6).reversed().map { Hexadecimal.encode([UInt8(truncatingIfNeeded: address >> (8 * UInt64($0)))]) }
             if address != 0 { properties["Address"] = octets.joined(separator: ":") }
             add("Network interface \(index + 1)", type: 10, properties)

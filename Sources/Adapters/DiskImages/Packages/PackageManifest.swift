@@ -30,7 +30,10 @@ struct PackageManifest {
     /// Reads the listed files and compares their checksums.
     ///
     /// - Parameter isWanted: asked again and again. The check ends when it returns false.
-    func check(in folder: PackageFolder, _ allowance: DecompressedBytes.Allowance, while isWanted: () -> Bool) throws(VolumeError) {
+    /// - Returns: the names of the files that were compared.
+    func check(in folder: PackageFolder, _ allowance: DecompressedBytes.Allowance, while isWanted: () -> Bool) throws(VolumeError) -> Set<
+        String
+    > {
         var checked: Set<String> = []
         for entry in entries where isWanted() {
             // The reader of the descriptor has refused a missing file if the machine needs it.
@@ -47,6 +50,7 @@ struct PackageManifest {
                 throw file.refusal("does not match its checksum in the manifest", Self.advice)
             }
         }
+        return checked
     }
 
     private static let advice = "Copy or export the machine again. If you have edited the file, delete the .mf file."

@@ -97,7 +97,11 @@ struct PackageReader {
         let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }
         package.omit(unused.map { ImportOmission(.file, $0) })
         if isChecked, let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {
-            try PackageManifest(manifest).check(in: folder, allowance, while: isWanted)
+            let checked = try PackageManifest(manifest).check(in: folder, allowance, while: isWanted)
+            let unchecked = package.images.compactMap(\.bytes?.name).filter {
+                !checked.contains($0) && !checked.contains("\($0).000000000")
+            }
+            package.omit(unchecked.map { ImportOmission(.checksum, $0) })
         }
         return package
     }
@@ -124,7 +128,13 @@ struct PackageReader {
             name: image.name, format: format, offset: bytes.isPacked ? 0 : bytes.start, length: bytes.length,
             size: Mebibytes(roundingUp: size))
         (record.isPacked, record.isCD) = (bytes.isPacked, image.content == .cd)
-        if image.content == .image, format == .raw { record.isUnrecognised = try !RawContent.isKnownDisk(bytes) }
+        switch image.content {
+        case .image where format == .raw:
+            record.isUnrecognised = try !RawContent.isKnownDisk(bytes) || Mebibytes(roundingUp: image.statedSize ?? 0) > record.size
+        case .image: break
+        case .raw: record.isUnrecognised = try RawContent.isCut(bytes)
+        case .cd: do { try RawContent.require(bytes, isCD: true) } catch { record.isUnrecognised = true }
+        }
         if image.content != .cd, format == .raw { record.firmware = try PartitionTable.firmware(of: bytes) }
         return Member(record: record, bytes: bytes)
     }

@@ -95,7 +95,8 @@ struct TarReader {
         while parts.count > 1, parts.first == "." { parts.removeFirst() }
         let isWithin = parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
         let plain = parts.joined(separator: "/")
-        guard isWithin, plain.utf8.count <= Self.longestName, !plain.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
+        let isPrintable = !plain.unicodeScalars.contains { [.control, .format].contains($0.properties.generalCategory) }
+        guard isWithin, plain.utf8.count <= Self.longestName, isPrintable else {
             throw refusal("contains the path \(PlainText.shown(name)), which is not allowed")
         }
         return plain

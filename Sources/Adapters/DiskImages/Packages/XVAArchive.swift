@@ -24,18 +24,20 @@ enum XVAArchive {
         let descriptor = try XVADescriptor(first)
         var disks: [String: Disk] = [:]
         var fragments = 0
+        // The block whose checksum comes next. Only very old exports have no checksums at all.
         var latest: (name: String, bytes: [UInt8])?
+        var hasChecksums = false
         while isWanted(), let file = try reader.next() {
             let parts = file.name.split(separator: "/")
             // Blobs of add-ons have no folder.
             guard parts.count == 2, let number = Int32(parts[1].prefix { $0 != "." }) else { continue }
             guard !parts[1].contains(".") else {
-                if let isSound, let latest, file.name.hasPrefix(latest.name + "."), !isSound(latest.bytes, try file.text()) {
-                    throw archive.refusal(
-                        "is damaged: the block \(PlainText.shown(latest.name)) does not match its checksum", "Export the machine again.")
-                }
+                guard let block = latest, file.name.hasPrefix(block.name + ".") else { throw damaged(archive, file.name, "has no block") }
+                if let isSound, !isSound(block.bytes, try file.text()) { throw damaged(archive, block.name, "does not match its checksum") }
+                (latest, hasChecksums) = (nil, true)
                 continue
             }
+            if hasChecksums, let latest { throw damaged(archive, latest.name, "has no checksum") }
             // The entry leaves the table for a moment, so that its lists are not copied.
             var disk = disks.removeValue(forKey: String(parts[0])) ?? Disk(blockBytes: file.length)
             guard number >= disk.nextNumber, disk.nextNumber > 0 || number == 0, file.length <= longestBlock, disks.count < mostDisks,
@@ -51,8 +53,13 @@ enum XVAArchive {
             guard fragments <= mostFragments else {
                 throw archive.refusal("has its data in more than \(mostFragments) fragments", "Export its disks with `xe vdi-export`.")
             }
-            if isSound != nil { latest = (file.name, try file.bytes(at: 0, count: Int(file.length))) }
+            latest = (file.name, isSound == nil ? [] : try file.bytes(at: 0, count: Int(file.length)))
         }
+        if hasChecksums, let latest { throw damaged(archive, latest.name, "has no checksum") }
         return try descriptor.package(disks.mapValues(\.content))
+    }
+
+    private static func damaged(_ archive: ForeignBytes, _ name: String, _ cause: String) -> VolumeError {
+        archive.refusal("is damaged: \(PlainText.shown(name)) \(cause)", "Export the machine again.")
     }
 }

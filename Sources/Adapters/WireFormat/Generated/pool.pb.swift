@@ -4080,9 +4080,45 @@ nonisolated struct WireExportRequest: Sendable {
 
   var isUefi: Bool = false
 
+  var guest: WireExportedGuest {
+    get {_guest ?? WireExportedGuest()}
+    set {_guest = newValue}
+  }
+  /// Returns true if `guest` has been explicitly set.
+  var hasGuest: Bool {self._guest != nil}
+  /// Clears the value of `guest`. Subsequent reads from it will return its default value.
+  mutating func clearGuest() {self._guest = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _guest: WireExportedGuest? = nil
+}
+
+nonisolated struct WireExportedGuest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var uuid: WireUuid {
+    get {_uuid ?? WireUuid()}
+    set {_uuid = newValue}
+  }
+  /// Returns true if `uuid` has been explicitly set.
+  var hasUuid: Bool {self._uuid != nil}
+  /// Clears the value of `uuid`. Subsequent reads from it will return its default value.
+  mutating func clearUuid() {self._uuid = nil}
+
+  var system: String = String()
+
+  var networks: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _uuid: WireUuid? = nil
 }
 
 nonisolated struct WireExportRecipe: Sendable {
@@ -4104,9 +4140,20 @@ nonisolated struct WireExportRecipe: Sendable {
 
   var isUefi: Bool = false
 
+  var guest: WireExportedGuest {
+    get {_guest ?? WireExportedGuest()}
+    set {_guest = newValue}
+  }
+  /// Returns true if `guest` has been explicitly set.
+  var hasGuest: Bool {self._guest != nil}
+  /// Clears the value of `guest`. Subsequent reads from it will return its default value.
+  mutating func clearGuest() {self._guest = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _guest: WireExportedGuest? = nil
 }
 
 /// A temporary copy of a disk has no format.
@@ -4262,47 +4309,64 @@ nonisolated struct WireVolumeOrigin: Sendable {
   init() {}
 }
 
-nonisolated struct WireCreateVolume: Sendable {
+nonisolated struct WireCreateVolume: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var name: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  var kind: String = String()
+  var kind: String {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
-  var repository: String = String()
+  var repository: String {
+    get {_storage._repository}
+    set {_uniqueStorage()._repository = newValue}
+  }
 
   var origin: WireVolumeOrigin {
-    get {_origin ?? WireVolumeOrigin()}
-    set {_origin = newValue}
+    get {_storage._origin ?? WireVolumeOrigin()}
+    set {_uniqueStorage()._origin = newValue}
   }
   /// Returns true if `origin` has been explicitly set.
-  var hasOrigin: Bool {self._origin != nil}
+  var hasOrigin: Bool {_storage._origin != nil}
   /// Clears the value of `origin`. Subsequent reads from it will return its default value.
-  mutating func clearOrigin() {self._origin = nil}
+  mutating func clearOrigin() {_uniqueStorage()._origin = nil}
 
   var group: String {
-    get {_group ?? String()}
-    set {_group = newValue}
+    get {_storage._group ?? String()}
+    set {_uniqueStorage()._group = newValue}
   }
   /// Returns true if `group` has been explicitly set.
-  var hasGroup: Bool {self._group != nil}
+  var hasGroup: Bool {_storage._group != nil}
   /// Clears the value of `group`. Subsequent reads from it will return its default value.
-  mutating func clearGroup() {self._group = nil}
+  mutating func clearGroup() {_uniqueStorage()._group = nil}
 
-  var isRaw: Bool = false
+  var isRaw: Bool {
+    get {_storage._isRaw}
+    set {_uniqueStorage()._isRaw = newValue}
+  }
 
-  var isFirstBoot: Bool = false
+  var isFirstBoot: Bool {
+    get {_storage._isFirstBoot}
+    set {_uniqueStorage()._isFirstBoot = newValue}
+  }
 
-  var isPrivate: Bool = false
+  var isPrivate: Bool {
+    get {_storage._isPrivate}
+    set {_uniqueStorage()._isPrivate = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _origin: WireVolumeOrigin? = nil
-  fileprivate var _group: String? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireVolumeRequest: Sendable {
@@ -17803,7 +17867,7 @@ nonisolated extension WireExportedDisk: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ExportRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{1}repository\0\u{3}is_uefi\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{1}repository\0\u{3}is_uefi\0\u{1}guest\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17815,12 +17879,17 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.disks) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.repository) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.isUefi) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._guest) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.format.isEmpty {
       try visitor.visitSingularStringField(value: self.format, fieldNumber: 1)
     }
@@ -17833,6 +17902,9 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.isUefi != false {
       try visitor.visitSingularBoolField(value: self.isUefi, fieldNumber: 4)
     }
+    try { if let v = self._guest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17841,6 +17913,51 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.disks != rhs.disks {return false}
     if lhs.repository != rhs.repository {return false}
     if lhs.isUefi != rhs.isUefi {return false}
+    if lhs._guest != rhs._guest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ExportedGuest"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}uuid\0\u{1}system\0\u{1}networks\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._uuid) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.system) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.networks) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._uuid {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.system.isEmpty {
+      try visitor.visitSingularStringField(value: self.system, fieldNumber: 2)
+    }
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.networks, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireExportedGuest, rhs: WireExportedGuest) -> Bool {
+    if lhs._uuid != rhs._uuid {return false}
+    if lhs.system != rhs.system {return false}
+    if lhs.networks != rhs.networks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17848,7 +17965,7 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ExportRecipe"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{3}machine_name\0\u{3}memory_mebibytes\0\u{3}virtual_cpus\0\u{1}addresses\0\u{3}is_uefi\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{3}machine_name\0\u{3}memory_mebibytes\0\u{3}virtual_cpus\0\u{1}addresses\0\u{3}is_uefi\0\u{1}guest\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17863,12 +17980,17 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.virtualCpus) }()
       case 6: try { try decoder.decodeRepeatedUInt64Field(value: &self.addresses) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isUefi) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._guest) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.format.isEmpty {
       try visitor.visitSingularStringField(value: self.format, fieldNumber: 1)
     }
@@ -17890,6 +18012,9 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isUefi != false {
       try visitor.visitSingularBoolField(value: self.isUefi, fieldNumber: 7)
     }
+    try { if let v = self._guest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17901,6 +18026,7 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.virtualCpus != rhs.virtualCpus {return false}
     if lhs.addresses != rhs.addresses {return false}
     if lhs.isUefi != rhs.isUefi {return false}
+    if lhs._guest != rhs._guest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18164,66 +18290,116 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
   static let protoMessageName: String = _protobuf_package + ".CreateVolume"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}origin\0\u{1}group\0\u{3}is_raw\0\u{3}is_first_boot\0\u{3}is_private\0")
 
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _kind: String = String()
+    var _repository: String = String()
+    var _origin: WireVolumeOrigin? = nil
+    var _group: String? = nil
+    var _isRaw: Bool = false
+    var _isFirstBoot: Bool = false
+    var _isPrivate: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _kind = source._kind
+      _repository = source._repository
+      _origin = source._origin
+      _group = source._group
+      _isRaw = source._isRaw
+      _isFirstBoot = source._isFirstBoot
+      _isPrivate = source._isPrivate
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.kind) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.repository) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self._group) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.isRaw) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.isFirstBoot) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.isPrivate) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._kind) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._repository) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._isFirstBoot) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._isPrivate) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if !self.kind.isEmpty {
-      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 2)
-    }
-    if !self.repository.isEmpty {
-      try visitor.visitSingularStringField(value: self.repository, fieldNumber: 3)
-    }
-    try { if let v = self._origin {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._group {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
-    } }()
-    if self.isRaw != false {
-      try visitor.visitSingularBoolField(value: self.isRaw, fieldNumber: 6)
-    }
-    if self.isFirstBoot != false {
-      try visitor.visitSingularBoolField(value: self.isFirstBoot, fieldNumber: 7)
-    }
-    if self.isPrivate != false {
-      try visitor.visitSingularBoolField(value: self.isPrivate, fieldNumber: 8)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._kind.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._kind, fieldNumber: 2)
+      }
+      if !_storage._repository.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._repository, fieldNumber: 3)
+      }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._group {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._isRaw != false {
+        try visitor.visitSingularBoolField(value: _storage._isRaw, fieldNumber: 6)
+      }
+      if _storage._isFirstBoot != false {
+        try visitor.visitSingularBoolField(value: _storage._isFirstBoot, fieldNumber: 7)
+      }
+      if _storage._isPrivate != false {
+        try visitor.visitSingularBoolField(value: _storage._isPrivate, fieldNumber: 8)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireCreateVolume, rhs: WireCreateVolume) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.kind != rhs.kind {return false}
-    if lhs.repository != rhs.repository {return false}
-    if lhs._origin != rhs._origin {return false}
-    if lhs._group != rhs._group {return false}
-    if lhs.isRaw != rhs.isRaw {return false}
-    if lhs.isFirstBoot != rhs.isFirstBoot {return false}
-    if lhs.isPrivate != rhs.isPrivate {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._repository != rhs_storage._repository {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._isRaw != rhs_storage._isRaw {return false}
+        if _storage._isFirstBoot != rhs_storage._isFirstBoot {return false}
+        if _storage._isPrivate != rhs_storage._isPrivate {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

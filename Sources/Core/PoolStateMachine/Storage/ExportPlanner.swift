@@ -38,9 +38,10 @@ struct ExportPlanner {
             plan.volumes.append(PlannedVolume(volume: copy, origin: .copy(of: .numbered(original.id), size: original.size)))
             copies.append(ExportedDisk(device: disk.device, volume: copy.id))
         }
-        let hardware = ExportedHardware(
+        var hardware = ExportedHardware(
             name: machine.name, size: machine.requirements.size, addresses: machine.requirements.interfaces.map { $0.address ?? 0 },
             isUEFI: request.isUEFI)
+        hardware.guest = request.guest
         for disks in request.format == .ova ? [copies] : copies.map({ [$0] }) {
             var file = try nextVolume(
                 of: plan, in: repository, format: request.format, device: request.format == .ova ? nil : disks[0].device)

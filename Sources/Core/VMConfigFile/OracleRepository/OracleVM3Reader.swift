@@ -1,3 +1,5 @@
+import PoolModel
+
 /// Finds the objects of an Oracle VM 3 repository.
 ///
 /// A machine takes its disks along, also those in other repositories. It waits as a whole while one of them is missing.
@@ -89,6 +91,7 @@ struct OracleVM3Reader {
             machine.obstacles.append("\(name) is a SPARC machine, and Xen cannot run it. Leave it in Oracle VM.")
         }
         for number in original.disks.indices { findDisk(number, of: &machine, isTemplate: source.isTemplate) }
+        if original.disks.isEmpty { machine.notes.append("\(name) has no disk. Check that its vm.cfg is complete.") }
         if machine.isPresent { (machine.notes, machine.obstacles) = ([], []) }
         if source.isTemplate { repository.templates.append(machine) } else { repository.machines.append(machine) }
     }
@@ -105,12 +108,12 @@ struct OracleVM3Reader {
         switch index.place(of: target, in: 0) {
         case .inside(let spot):
             let store = index.stores[spot.store]
-            if let file = index.file(at: spot) {
+            if let file = index.file(at: spot), file.bytes > 0 {
                 machine.settings.disks[number].target = "\(store.location)/\(spot.path)"
                 if !disk.isCDROM { claim(file, at: spot, as: disk, of: &machine, isTemplate: isTemplate) }
                 return
             }
-            absence = "\(subject) is missing: \(store.location) has no file \(DisplayText.printable(spot.path)). Restore the file."
+            absence = "\(subject) is missing or empty: \(store.location)/\(DisplayText.printable(spot.path)). Restore the file."
         case .unknown(let identifier, let copies):
             absence = "\(subject) is \(shown). \(advice(for: identifier, copies))"
         case .outside where isTemplate:
@@ -180,6 +183,9 @@ struct OracleVM3Reader {
             // The result says already why that machine is left out.
             guard user.spot.store != 0 || user.settings == nil else { return }
             let home = index.stores[user.spot.store].name
+            guard user.settings != nil else {
+                return report(file.path, "\(file.path) is a disk of \(user.file) in repository \"\(home)\". Correct that file first.")
+            }
             return report(
                 file.path,
                 """
@@ -206,7 +212,9 @@ struct OracleVM3Reader {
         for folder in Set(own.folders(in: .assemblies) + packagesByFolder.keys).sorted() {
             let found = packagesByFolder[folder] ?? []
             let package = found.first { $0.lowercased().hasSuffix(".ova") } ?? found.first
-            let advice = package.map { "To make a template of it, run `ovm template import \(own.location)/\($0) --name NAME`." }
+            let advice = package.map {
+                "To make a template of it, run `ovm template import \("\(own.location)/\($0)".shellWord) --name NAME`."
+            }
             report(folder, "\(folder) is an appliance, which cannot be used where it lies. \(advice ?? "Import its original OVA file.")")
         }
         for file in own.files(in: .machines) + own.files(in: .templates) where file.bytes >= OracleRepositoryReader.smallestDisk {

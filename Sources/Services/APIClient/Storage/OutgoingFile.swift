@@ -91,6 +91,12 @@ package actor OutgoingFile {
     /// The digest of the whole file; nil if the file was not read to its end.
     package var digest: SHA256Digest? { hashed == length ? stream.digest : nil }
 
+    /// Reads the rest of the file, and returns its digest.
+    package func wholeDigest() throws(ClientError) -> SHA256Digest? {
+        while hashed < length, !Task.isCancelled { try compare(until: length) }
+        return digest
+    }
+
     private func read(_ count: Int, at offset: Int64) throws(ClientError) -> [UInt8] {
         var (piece, start) = ([UInt8](), Int64(0))
         for part in parts where piece.count < count {

@@ -33,7 +33,11 @@ extension PoolClient {
             if !isKeptAfterRefusal, (error as? ClientError)?.isRefusal ?? false { _ = try await deleteVolume(name) } else { onKept() }
             throw error
         }
-        _ = try await deleteVolume(name)
+        // Another command may use the same file, or may have deleted it.
+        do throws(ClientError) { _ = try await deleteVolume(name) } catch {
+            guard case .problem(let problem) = error else { throw error }
+            if problem.kind != .notFound { onKept() }
+        }
         return made
     }
 

@@ -19,8 +19,9 @@ struct ImportHandlers: Handlers {
         }
         let plan = read.document
         let machine = try MachineReading(plan.draft.text)
+        let requirements = plan.addresses?.kept(in: machine.requirements) ?? machine.requirements
         let definition = MachineDefinition(
-            name: machine.name, uuid: machine.uuid, configuration: plan.draft.text, requirements: machine.requirements,
+            name: machine.name, uuid: machine.uuid, configuration: plan.draft.text, requirements: requirements,
             preferredServers: [], configuredName: machine.configuredName, group: choices.group,
             hostSettings: api.review.hostSettings(of: machine.configuration), volumes: plan.draft.volumes)
         var document = plan.document

@@ -39,6 +39,8 @@ struct ImportNotes {
         case .properties:
             "The appliance does not get its OVF properties (\(subjects[0])), such as addresses and passwords. Set them in the guest."
         case .licence: "The package has a licence agreement, which is not shown. Read it in the .ovf file."
+        case .running: "The machine was not shut down, so its disks may be damaged. Shut it down in VMware, then copy it again."
+        case .checksum: "These files were not checked, because the list of checksums lacks them: \(list)."
         case .state: "Only the present disks are imported. This saved state is left out: \(list)."
         }
     }

@@ -36,6 +36,8 @@ struct MachineImport: Sendable {
     let document: ImportDocument
     /// The refusal for a choice that is still missing: one of several machines, or the mapping of a network.
     let obstacle: APIRefusal?
+    /// Nil for a template.
+    private(set) var addresses: GuestAddresses?
 
     init(_ choices: ImportChoices, by caller: Caller, _ state: PoolView) throws(APIRefusal) {
         let package = try state.volume(atPath: choices.wanted.package, noun: "uploaded file")
@@ -55,7 +57,14 @@ struct MachineImport: Sendable {
         var notes = ImportNotes()
         if choices.wanted.name == nil, name != machine.name { notes.add("The name \(APIRefusal.shown(machine.name)) becomes \(name).") }
         let disks = machine.disks.compactMap { name in contents.members.first { $0.name == name } }
-        for disk in disks where disk.isUnrecognised || contents.machines.isEmpty { try VolumeReading.check(disk, isRaw: choices.isRaw) }
+        let media = machine.drives.map { name in contents.members.first { $0.name == name } }
+        for image in disks + media.compactMap(\.self) where image.isUnrecognised || contents.machines.isEmpty {
+            try VolumeReading.check(image, isRaw: choices.isRaw)
+        }
+        if disks.isEmpty { notes.add("The machine has no disk.") }
+        if disks.first?.firmware == nil, disks.first?.isPacked == false, let other = disks.first(where: { $0.firmware == .bios }) {
+            notes.add("A BIOS boots the first disk, but only \(APIRefusal.shown(other.name)) has boot code. Put it first in the vm.cfg.")
+        }
         var settings = try Self.settings(of: machine, named: name, booting: disks, choices, &notes)
 
         let networks = try ImportedNetworks(of: machine, choices, by: caller, state)
@@ -63,12 +72,13 @@ struct MachineImport: Sendable {
         settings.interfaces = networks.interfaces
         settings.chooseCards()
         if choices.kind == .disk {
+            addresses = GuestAddresses(of: name, in: settings.interfaces.map { $0.bridge ?? "" }, state)
+            notes.add(addresses?.notes ?? [])
             settings.uuid = choices.wanted.newIdentity == true ? nil : machine.uuid?.description
             settings.oracle.summary = machine.summary.isEmpty ? nil : machine.summary
             if machine.uuid == nil, !contents.machines.isEmpty { notes.add("The package has no UUID, so the machine gets a new one.") }
         }
 
-        let media = machine.drives.map { name in contents.members.first { $0.name == name } }
         let devices = try ImportedDevices(disks: disks, media: media, settings, &notes)
         var draft = MachineDraft(settings, volumesNamed: name, in: choices.repository, for: choices.group, state)
         for volume in try draft.importDisks(devices.all, of: package, as: choices.kind) where choices.kind == .templateDisk {

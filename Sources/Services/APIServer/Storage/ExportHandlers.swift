@@ -23,9 +23,13 @@ struct ExportHandlers: Handlers {
             let machine = try state.machine(atPath: request.parameter("name"))
             let settings = try ConfigurationEdit.presentSettings(of: machine)
             let disks = try Self.disks(wanted.disks, of: settings, machine.name.text, state)
-            let export = ExportRequest(
+            var export = ExportRequest(
                 format, disks: disks.map { ExportedDisk(device: $0.device, volume: $0.volume.id) },
                 to: named ?? .numbered(Self.repository(for: disks.map(\.volume), state)), isUEFI: settings.firmware == .uefi)
+            if state.formatVersion >= NetworkLimits.format {
+                let networks = machine.requirements.interfaces.map(\.bridge)
+                export.guest = ExportedGuest(uuid: machine.uuid, system: settings.system, networks: networks)
+            }
             return .machine(.numbered(machine.id), .export(export))
         }.document
         return try await MachineActionHandlers(api: api).beginTask(command, request)

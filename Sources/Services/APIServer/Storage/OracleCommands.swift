@@ -17,16 +17,9 @@ struct OracleCommands: Sendable {
         let text = machine.text
         let read = try MachineReading(text, named: machine.name)
         let (volumes, hostSettings) = (try definitions(of: machine.disks, .disk), review.hostSettings(of: read.configuration))
-        var (requirements, notes) = (read.requirements, [String]())
-        for (index, interface) in requirements.interfaces.enumerated() where state.network(interface.bridge)?.ranges.isEmpty == false {
-            // The guest has its address already. With a new one from the range, the filter would drop all its packets.
-            requirements.interfaces[index].isRestored = true
-            notes.append(
-                """
-                Network \(interface.bridge) has an address range. If \(machine.name) uses an address of that range, its packets are \
-                dropped until you run `ovm vm nic set \(machine.name) \(index) --ip ADDRESS`.
-                """)
-        }
+        let addresses = GuestAddresses(of: machine.name, in: read.requirements.interfaces.map(\.bridge), state)
+        let requirements = addresses.kept(in: read.requirements)
+        var notes = addresses.notes
         func definition(_ protection: ProtectionWish) -> MachineDefinition {
             MachineDefinition(
                 name: read.name, uuid: read.uuid, configuration: text, requirements: requirements, preferredServers: [],
@@ -57,9 +50,12 @@ struct OracleCommands: Sendable {
         // The vm.cfg keeps the whole description.
         var summary = String((settings.oracle.summary ?? "").prefix(PoolLimits.descriptionBytes))
         while summary.utf8.count > PoolLimits.descriptionBytes { summary.removeLast() }
+        // Each user could otherwise run the programs that a stranger's template names.
+        var volumes = try definitions(of: template.disks, .templateDisk)
+        for index in volumes.indices { volumes[index].isPrivate = !settings.hostSettings.isEmpty }
         let definition = TemplateDefinition(
             name: read.name, description: summary, configuration: text, requirements: read.requirements,
-            volumes: try definitions(of: template.disks, .templateDisk), group: group,
+            volumes: volumes, group: group,
             hostSettings: review.hostSettings(of: read.configuration))
         let copy = MachineDefinition(
             name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: [])
@@ -87,6 +83,20 @@ struct OracleCommands: Sendable {
     private func warnings(for read: MachineReading, _ machine: VirtualMachine, _ state: PoolView) -> [String] {
         let all = read.configuration.adding(review.warnings(for: read.configuration, of: machine, state)).warnings
         let more = all.count > Self.mostWarnings ? ["\(read.name) has \(all.count - Self.mostWarnings) more warnings."] : []
-        return all.prefix(Self.mostWarnings).map { "\(read.name): \($0.message)" } + more
+        return reach(of: read) + all.prefix(Self.mostWarnings).map { "\(read.name): \($0.message)" } + more
+    }
+
+    private func reach(of read: MachineReading) -> [String] {
+        let names = read.configuration.settings.hostSettings.map { setting in
+            switch setting {
+            case .key(let key): "`\(key)`"
+            case .disk(let device, _): "the disk \(device)"
+            case .interface(let number, _): "interface \(number)"
+            case .display, .invalidConfiguration, .more: "others"
+            }
+        }
+        guard !names.isEmpty else { return [] }
+        let list = names.joined(separator: ", ")
+        return ["\(read.name) has settings that can reach the server as root: \(list). Read its vm.cfg before you start or approve it."]
     }
 }

@@ -168,7 +168,10 @@ struct VolumeReading: Hashable, Sendable {
         }
         guard member.isUnrecognised, !isRaw else { return }
         throw APIRefusal(
-            .conflict, cause: "\(name) is no known disk image, and has no known and complete partition table or file system.",
+            .conflict,
+            cause: member.isCD
+                ? "\(name) is no complete ISO file."
+                : "\(name) is no known disk image. As raw data it is incomplete, or has no known partition table or file system.",
             remedy: "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`).")
     }
 
@@ -240,7 +243,8 @@ struct VolumeReading: Hashable, Sendable {
         let place: RepositoryReference
         if let known { place = known } else { place = .numbered(try state.repository(for: size).id) }
         var definition = VolumeDefinition(name: name, kind: kind, repository: place, origin: origin, group: group)
-        definition.isRaw = isRaw
+        // A package has the disks of a machine, so that of a manager is not for everybody either.
+        (definition.isRaw, definition.isPrivate) = (isRaw, kind == .package)
         return definition
     }
 

@@ -43,6 +43,9 @@ struct FileSourceArguments: ParsableArguments {
 
 /// Brings a file into the pool's storage as a new volume.
 struct FileTransfer {
+    /// Another account has a package with this name and other content.
+    struct NameOfAnotherFile: Error {}
+
     let source: FileSourceArguments
     /// `iso` or `package`.
     let kind: String
@@ -58,6 +61,10 @@ struct FileTransfer {
                 ["deleting": "being deleted", "making": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
             Console.complain(TextTable.printable(volume.cause ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
             throw ExitCode(1)
+        }
+        // The server compares only a file that it receives now.
+        if let expected = source.digest?.lowercased(), let stored = volume.sha256, stored != expected {
+            throw ClientError.badRequest(cause: "The SHA-256 of the file is \(stored), not \(expected). Get the file again.")
         }
         return volume
     }
@@ -82,6 +89,9 @@ struct FileTransfer {
         do { loose = kind == "package" ? try LooseFiles(at: source.source) : nil } catch { throw .badRequest(cause: error.message) }
         guard let loose else { return try OutgoingFile(path: source.source) }
         guard source.digest == nil else { throw .badRequest(cause: "--sha256 is for one file, and this import has several. Omit it.") }
+        Console.note(TextTable.printable("The files: \(loose.names.joined(separator: ", "))") + "\n")
+        if !loose.unused.isEmpty { Console.warn(["The descriptor does not use these files: \(loose.unused.joined(separator: ", "))."]) }
+        if loose.isInUse { Console.warn(["The folder has the lock or the swap file of a running machine, so its disks may be damaged."]) }
         return try OutgoingFile(archiving: loose.names, in: loose.folder) { TarHeader.bytes($0, length: $1) }
     }
 
@@ -92,7 +102,15 @@ struct FileTransfer {
             name: name, kind: kind, repository: source.repository,
             upload: UploadRequest(bytes: file.length, sha256: source.digest?.lowercased()), group: source.group,
             format: source.format?.rawValue)
-        let begun = try await client.beginVolume(request, acceptsComplete: true)
+        var begun = try await client.beginVolume(request, acceptsComplete: true)
+        if kind == "package", begun.status == "ready", try await file.wholeDigest()?.hexadecimal != begun.sha256 {
+            // An administrator sees the files of everybody.
+            guard try await begun.owner == client.ownAccount().name else { throw NameOfAnotherFile() }
+            // An earlier import has kept another file under this name, for example before the descriptor was corrected.
+            Console.note("The uploaded file \"\(name)\" has other content, so it is replaced.\n")
+            try await client.settle(try await client.deleteVolume(name))
+            begun = try await client.beginVolume(request, acceptsComplete: false)
+        }
         let cancelling = begun.task.map { " To cancel the upload, run `ovm task cancel \($0)`." } ?? ""
         return try await Interruption.explained(by: "The upload was interrupted. Repeat the command to continue.\(cancelling)") {
             let start = ContinuousClock.now

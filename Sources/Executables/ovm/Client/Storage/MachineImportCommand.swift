@@ -53,7 +53,9 @@ struct MachineImportCommand: AsyncParsableCommand {
             let machine = try await transfer.run(client) { package in
                 let begun = try await client.importMachine(request(package))
                 Console.warn(begun.notes)
-                if let task = begun.task { _ = try await client.finish(task) }
+                if let task = begun.task {
+                    try await client.finishImport(task) { try await client.deleteMachine(begun.name, withDisks: true) }
+                }
                 return begun
             }
             try console.confirm(machine, "\(machine.name) was imported. To start it, run `ovm vm start \(machine.name)`.")
@@ -86,4 +88,14 @@ struct ImportArguments: ParsableArguments {
     var type: Kind?
 
     var networks: [NetworkMappingRequest]? { map.mappings.isEmpty ? nil : map.mappings }
+}
+
+extension PoolClient {
+    /// Waits for the disks of an import. After a failure, `undo` deletes the incomplete result, so that the command can be repeated.
+    func finishImport(_ task: UInt64, undo: () async throws -> DoneDocument) async throws {
+        do { _ = try await finish(task) } catch let end as ExitCode {
+            if !Task.isCancelled, ["failed", "cancelled"].contains(try await self.task(task).status) { try await settle(try await undo()) }
+            throw end
+        }
+    }
 }

@@ -51,7 +51,7 @@ struct TemplateCommand: AsyncParsableCommand {
                 The command reads the same files as `ovm vm import`, and names everything that it leaves out. A disk image (qcow2, VMDK, \
                 VHD, VHDX or raw) gives a template with 1 GiB of memory and 1 virtual CPU.
 
-                If the import is interrupted, run the same command again to resume it.
+                If the upload is interrupted, run the same command again to resume it.
 
                   ovm template import win.ova
                   ovm template import debian-12-genericcloud-amd64.qcow2 --name debian12
@@ -170,7 +170,11 @@ extension PoolClient {
         let begun = try await createTemplate(request)
         Console.warn(begun.notes ?? [])
         guard isAwaited, let task = begun.task else { return begun }
-        _ = try await finish(task)
+        if request.fromPackage == nil {
+            _ = try await finish(task)
+        } else {
+            try await finishImport(task) { try await deleteTemplate(begun.name) }
+        }
         var made = try await template(begun.name)
         made.notes = begun.notes
         return made

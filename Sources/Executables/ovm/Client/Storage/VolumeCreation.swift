@@ -119,8 +119,10 @@ struct PackageImport {
             let own = number == 1 ? name : "\(name.prefix(98))-\(number)"
             do {
                 return try await FileTransfer(source: source, kind: "package", name: own).run(client)
-            } catch let error as ClientError where error.isTakenVolumeName && number < Self.names.upperBound { continue }
+            } catch let error as ClientError where error.isTakenVolumeName && number < Self.names.upperBound {
+                continue
+            } catch is FileTransfer.NameOfAnotherFile { continue }
         }
-        preconditionFailure("the last name is tried, and its error is thrown")
+        throw ClientError.badRequest(cause: "Other accounts have uploaded files named \"\(name)\". Rename your file.")
     }
 }
