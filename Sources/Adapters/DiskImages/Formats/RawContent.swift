@@ -20,7 +20,8 @@ enum RawContent {
 
     /// Whether the data is certainly not a whole disk.
     static func isCut(_ data: ForeignBytes) throws(VolumeError) -> Bool {
-        try data.length % ImageHeader.sectorBytes != 0 || statedSize(of: data) ?? 0 > Double(data.length)
+        let stated = try statedSize(of: data) ?? 0
+        return data.length % ImageHeader.sectorBytes != 0 || stated > Double(data.length)
     }
 
     /// The size in bytes that a partition table or a file system needs. A product of foreign numbers may be too large for an integer.

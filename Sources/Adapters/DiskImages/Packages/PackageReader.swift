@@ -35,9 +35,12 @@ struct PackageReader {
             }
         }
         // Each server keeps these texts in its memory, and a package of 1 MiB counts little in a quota.
-        let texts = package.machines.flatMap { machine in
-            [machine.name, machine.size, machine.summary, machine.configuration] + machine.disks + machine.drives
-                + machine.interfaces.map(\.network) + machine.omissions.map(\.subject)
+        var texts: [String] = []
+        for machine in package.machines {
+            texts += [machine.name, machine.size, machine.summary, machine.configuration]
+            for list in [machine.disks, machine.drives, machine.interfaces.map(\.network), machine.omissions.map(\.subject)] {
+                texts += list
+            }
         }
         guard texts.reduce(0, { $0 + $1.utf8.count + 8 }) <= Self.mostTextBytes else {
             throw file.refusal("has too many sizes, devices or long names", "Remove the sizes that you do not need from its descriptor.")

@@ -105,7 +105,8 @@ struct FileTransfer {
         var begun = try await client.beginVolume(request, acceptsComplete: true)
         if kind == "package", begun.status == "ready", try await file.wholeDigest()?.hexadecimal != begun.sha256 {
             // An administrator sees the files of everybody.
-            guard try await begun.owner == client.ownAccount().name else { throw NameOfAnotherFile() }
+            let own = try await client.accounts().elements.first(where: \.isYours)
+            guard begun.owner == own?.name else { throw NameOfAnotherFile() }
             // An earlier import has kept another file under this name, for example before the descriptor was corrected.
             Console.note("The uploaded file \"\(name)\" has other content, so it is replaced.\n")
             try await client.settle(try await client.deleteVolume(name))
