@@ -27,7 +27,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             skips everything that is already adopted.
 
             A machine is left out while the pool has no network with the name of its bridge. --dry-run lists these bridges, and \
-            --map-network replaces them. The exit status is 1 if a machine or a template was left out.
+            --map-network replaces them. The exit status is 1 if a machine or a template of Oracle VM was left out.
 
               ovm storage adopt OVS --dry-run
               ovm storage adopt OVS
@@ -69,7 +69,9 @@ struct StorageAdoptCommand: AsyncParsableCommand {
                     "The repository was only partly adopted, because \(failed) of the tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
-            if !dryRun, adoption.objects.contains(where: { $0.status == "left-out" && $0.kind != "file" }) { throw ExitCode(1) }
+            // Objects of Oracle VM lie in folders. A pool's own descriptions do not, and also have machines without a disk here.
+            let ofOracle = adoption.objects.filter { ["vm", "template"].contains($0.kind) && $0.source.contains("/") }
+            if !dryRun, ofOracle.contains(where: { $0.status == "left-out" }) { throw ExitCode(1) }
         }
     }
 
