@@ -6,7 +6,8 @@ import Glibc
 ///   any more. Without `auto-read-only`, it opens the disk for writing at its start.
 /// - libxl lets a restricted device model write only the first 256 KiB of any file. Linux ends the process when the guest writes beyond
 ///   that, for example while it boots. So there is no limit if a disk is a file.
-/// - The writes of an emulated controller to a device of `HotplugScript` bypass Domain-0's cache, as those of blkback do.
+/// - The writes of an emulated controller to a device of `HotplugScript` go through Domain-0's cache at once. Direct I/O is no choice:
+///   Linux refuses it for the memory of a guest, so a controller's DMA fails. UEFI and Windows without Xen's drivers use DMA.
 /// - Xen 4.20 first starts QEMU with the machine `none`, to ask for its options. That process deletes its command socket when it ends,
 ///   but the real device model may have that path by then. As the user `nobody`, it cannot delete the socket.
 package struct DeviceModelLauncher: Sendable {
@@ -23,7 +24,7 @@ package struct DeviceModelLauncher: Sendable {
         for argument; do
           shift
           case $argument in
-            file=/dev/dm-*) argument=$argument,auto-read-only=off,cache.direct=on ;;
+            file=/dev/dm-*) argument=$argument,auto-read-only=off,cache=writethrough ;;
             file=/dev/*) argument=$argument,auto-read-only=off ;;
             file=*) argument=$argument,auto-read-only=off; ulimit -f unlimited ;;
             none,accel=xen) set -- "$@" "$argument" -run-with; argument=user=65534:65534 ;;
