@@ -61,7 +61,8 @@ prepare() {
 # Debian also removes the protocol for memory attributes, because older versions of shim and GRUB crash with it.
 compile() {
   make -C BaseTools/Source/C -j"$(nproc)" || return
-  env -u WORKSPACE -u EDK_TOOLS_PATH -u CONF_PATH PYTHON_COMMAND=python3 bash -c 'options=("$@"); set --; . ./edksetup.sh && build "${options[@]}"' build \
+  env -u WORKSPACE -u EDK_TOOLS_PATH -u CONF_PATH PYTHON_COMMAND=python3 \
+    bash -c 'options=("$@"); set --; . ./edksetup.sh && build "${options[@]}"' build \
     -a X64 -t GCC5 -b RELEASE -p OvmfPkg/OvmfXen.dsc -n "$(nproc)" -D NETWORK_ISCSI_ENABLE=FALSE --pcd PcdUninstallMemAttrProtocol=TRUE \
     --pcd "PcdFirmwareVersionString=L$version+ovm\\0"
 }
@@ -69,7 +70,8 @@ compile() {
 if [ ! -e "$built" ]; then
   echo "Building the UEFI firmware from edk2 $version"
   prepare
-  compile > "$work/log" 2>&1 || { tail -30 "$work/log" >&2; fail "The firmware could not be built. Run Deploy/install-packages.sh firmware."; }
+  compile > "$work/log" 2>&1 \
+    || { tail -30 "$work/log" >&2; fail "The firmware could not be built. Run Deploy/install-packages.sh firmware."; }
   cp debian/copyright "$built.copyright"
   cp Build/OvmfXen/RELEASE_GCC5/FV/OVMF.fd "$built.$$"
   mv "$built.$$" "$built"

@@ -30,7 +30,7 @@ import XenAdapter
         let cd = "if=none,readonly=on,id=ide-5632,file=/a b.iso,format=raw"
         #expect(try launched("-drive", "file=/dev/vg/a,if=ide", cd) == ["512", "-drive", "file=/dev/vg/a,if=ide,auto-read-only=off", cd])
         #expect(try launched("-drive", "file=/a b.img,if=ide") == ["unlimited", "-drive", "file=/a b.img,if=ide,auto-read-only=off"])
-        #expect(try launched("file=/dev/dm-3") == ["512", "file=/dev/dm-3,auto-read-only=off,cache=writethrough"])
+        #expect(try launched("file=/dev/dm-3") == ["512", "file=/dev/dm-3,auto-read-only=off,cache.writeback=off"])
         #expect(try launched("-machine", "none,accel=xen") == ["512", "-machine", "none,accel=xen", "-run-with", "user=65534:65534"])
     }
 

@@ -86,13 +86,15 @@ needs "the disks and the OVA are made" 'disk debian EFI/debian/grubx64.efi; appl
   mkdir "$work/cd"; file_system "$work/cd/efi.img" EFI/BOOT/BOOTX64.EFI installer; cp -r "$work/tree-installer/EFI" "$work/cd/"
   xorriso -as mkisofs -quiet -R -o "$work/installer.iso" -e efi.img -no-emul-boot "$work/cd" 2>&1; truncate -s 16M "$work/empty.img"'
 needs "a server boots" './boot.sh up 1; free_clocks; in_dom0 "modprobe tun"'
-needs "the program is copied" './run-binary.sh 1 "$program" --version; ./copy-in.sh 1 "$work"/{windows,standard,empty}.img "$work/installer.iso" /disk'
+needs "the program is copied" './run-binary.sh 1 "$program" --version
+  ./copy-in.sh 1 "$work"/{windows,standard,empty}.img "$work/installer.iso" /disk'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository
   until_true $PATIENCE "pool storage ls | grep -w ready"'
 needs "the OVA is imported" 'pool vm import "$work/debian.ova" --name debian --map-network "VM Network=xenbr0"
   pool vm show debian --config | grep -E "uefi|ovmf"'
-step "without the firmware: no start" 'if pool vm start debian; then exit 1; fi; of debian cause | grep -o /usr/lib/ovm/uefi.fd | head -1 | grep .'
+step "without the firmware: no start" 'if pool vm start debian; then exit 1; fi
+  of debian cause | grep -o /usr/lib/ovm/uefi.fd | head -1 | grep .'
 needs "with the firmware: it starts" './copy-in.sh 1 "$work/uefi.fd" /usr/lib/ovm; rests debian
   is debian PoweredOff || pool vm reset-status debian; pool vm start debian'
 step "it reaches its loader" 'reaches debian debian'
@@ -105,7 +107,8 @@ step "its disk is unchanged" 'pool vm stop debian --force --yes
   path=$(pool vm show debian --config | grep -oE "/disk/repository/[A-Za-z0-9/._-]+")
   in_dom0 "sha256sum < $path" | grep -F "$(sha256sum < "$work/debian.img")"'
 cd='"/disk/installer.iso,raw,hdc,r,devtype=cdrom"'
-step "the path of Windows, before a CD" 'boots first windows "disk = [\"/disk/windows.img,raw,xvda,w\", \"/disk/standard.img,raw,xvdb,w\", $cd]"'
+step "the path of Windows, before a CD" 'boots first windows \
+  "disk = [\"/disk/windows.img,raw,xvda,w\", \"/disk/standard.img,raw,xvdb,w\", $cd]"'
 step "the CD first, with boot = dc" 'boots second installer "boot = \"dc\"; disk = [\"/disk/standard.img,raw,xvda,w\", $cd]"'
 step "the CD, if the disk is empty" 'boots third installer "disk = [\"/disk/empty.img,raw,xvda,w\", $cd]"'
 step "the standard path, on a SCSI disk" 'boots fourth standard "disk = [\"/disk/standard.img,raw,sda,w\"]"'

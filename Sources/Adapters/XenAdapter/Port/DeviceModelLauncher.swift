@@ -24,7 +24,7 @@ package struct DeviceModelLauncher: Sendable {
         for argument; do
           shift
           case $argument in
-            file=/dev/dm-*) argument=$argument,auto-read-only=off,cache=writethrough ;;
+            file=/dev/dm-*) argument=$argument,auto-read-only=off,cache.writeback=off ;;
             file=/dev/*) argument=$argument,auto-read-only=off ;;
             file=*) argument=$argument,auto-read-only=off; ulimit -f unlimited ;;
             none,accel=xen) set -- "$@" "$argument" -run-with; argument=user=65534:65534 ;;
