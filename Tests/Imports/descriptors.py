@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """descriptors.py PROGRAM FOLDER: imports each .ovf and .vmx file of a folder in a dry run, and compares the result with a second reading.
 
-The folder has the descriptors of other projects, such as govmomi, virt-v2v and cot. They come without disks, so this script makes empty ones.
+The folder has the descriptors of other projects, such as govmomi, virt-v2v and cot. They have no disks, so this script makes empty ones.
 It prints each refusal, because only a person can judge whether the reason is true. The exit status is 1 if an import is wrong.
 """
 import collections
@@ -79,7 +79,8 @@ def read_ovf(data):
         return [fields for fields in items.values() if fields.get("resourcetype") in kinds]
 
     def amount(fields):
-        return math.ceil(in_bytes(fields["virtualquantity"], fields.get("virtualquantityunits", fields.get("allocationunits", "byte"))) / MIB)
+        unit = fields.get("virtualquantityunits", fields.get("allocationunits", "byte"))
+        return math.ceil(in_bytes(fields["virtualquantity"], unit) / MIB)
 
     used = list(dict.fromkeys(d["hostresource"].split("/")[-1] for d in of("17", "31") if d.get("hostresource")))
     empty = [amount(d) for d in of("17", "31") if not d.get("hostresource") and d.get("virtualquantity")]
@@ -121,7 +122,8 @@ def pack(descriptor, files, folder):
                 subprocess.run(["qemu-img", "create", "-qf", "qcow2", image, f"{min(size, 1 << 29)}M"], check=True)
             content = image.read_bytes() if size else CD
             name = urllib.parse.unquote(reference)
-            contents[name.split("/")[-1] if re.match(r"\.\.|/|\w+:", name) else name] = gzip.compress(content) if name.endswith(".gz") else content
+            name = name.split("/")[-1] if re.match(r"\.\.|/|\w+:", name) else name
+            contents[name] = gzip.compress(content) if name.endswith(".gz") else content
         for name, content in contents.items():
             entry = tarfile.TarInfo(name or "nameless")
             entry.size = len(content)
@@ -134,7 +136,7 @@ def judge(descriptor, folder, ovm):
     except expat.ExpatError:
         files, expected = {}, lambda: {"XML": "broken"}
     pack(descriptor, files, folder)
-    result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "-o", "json")
+    result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "--format", "raw", "-o", "json")
     ovm("disk", "rm", "machine.ova")
     if '"interfaces"' not in result.stdout:
         return "refused", result.stderr.strip().splitlines()[0]
