@@ -149,7 +149,9 @@ package struct DiskImageTool: Sendable {
     }
 
     /// Compares our own reading of an image with that of QEMU.
-    private func look(at member: PackageMember, _ image: ForeignBytes, in path: String, _ stop: StopSign) throws(VolumeError) -> PackageMember {
+    private func look(at member: PackageMember, _ image: ForeignBytes, in path: String, _ stop: StopSign) throws(VolumeError)
+        -> PackageMember
+    {
         let bytes = try ImageDescription.size(in: try output(of: .describe(member, of: path), member, stop), of: image, member.format)
         var tables = ImageTables(of: image) { stop.isOff }
         try tables.requireComplete(member.format)

@@ -38,7 +38,8 @@ enum DescriptorFormat: CaseIterable {
         case .oracle: return try OracleTemplate.read(folder)
         case .vmdk:
             let file = folder.descriptor
-            guard let image = try VMDKDescriptor.isDescriptor(file) ? VMDKDescriptor.image(of: file, in: folder) : PackageImage(.image, file)
+            guard
+                let image = try VMDKDescriptor.isDescriptor(file) ? VMDKDescriptor.image(of: file, in: folder) : PackageImage(.image, file)
             else { throw file.refusal("only points to a LUN (raw device mapping)", "Attach that LUN with `ovm vm disk attach`.") }
             var package = DescribedPackage(of: file)
             try package.add(image)

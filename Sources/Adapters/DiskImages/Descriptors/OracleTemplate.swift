@@ -17,9 +17,10 @@ enum OracleTemplate {
             name: source.oracle.simpleName ?? source.name, memory: Mebibytes(source.memoryMebibytes), virtualCPUs: source.virtualCPUs)
         machine.summary = source.oracle.summary ?? ""
         machine.uuid = source.uuid.flatMap { UniqueIdentifier($0) }
-        machine.system = [source.oracle.guestOperatingSystem, source.oracle.operatingSystem].lazy.compactMap {
-            $0.flatMap(GuestSystem.init(describedAs:))
-        }.first
+        machine.system =
+            [source.oracle.guestOperatingSystem, source.oracle.operatingSystem].lazy.compactMap {
+                $0.flatMap(GuestSystem.init(describedAs:))
+            }.first
         machine.domainType = source.domainType == .hardwareVirtualized ? nil : source.domainType == .pvh ? .pvh : .pv
         for interface in source.interfaces { machine.addInterface(in: interface.bridge ?? "", address: interface.mac?.description) }
         var settings = harmlessPart(of: source, &machine)

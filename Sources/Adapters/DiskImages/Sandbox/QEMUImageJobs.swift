@@ -52,7 +52,8 @@ extension Sandbox.Job {
         let file = "{\"driver\":\"\(driver(of: path))\",\"filename\":\"\(Sandbox.source)\"}"
         // Only a package or an unpacked copy has more than the image. QEMU wants whole sectors, and the last one is filled with zeros.
         let sectors = (member.length + ImageHeader.sectorBytes - 1) / ImageHeader.sectorBytes
-        let place = member.offset == 0 && !member.isPacked ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
+        let place =
+            member.offset == 0 && !member.isPacked ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
         let part = "{\"driver\":\"raw\",\(place)\"file\":\(file)}"
         // For most makers, QEMU would compute the size from cylinders and heads, and lose the last sectors.
         let size = member.format == .vhd ? "\"force_size_calc\":\"current_size\"," : ""
