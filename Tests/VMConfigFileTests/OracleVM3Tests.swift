@@ -150,7 +150,8 @@ struct OracleVM3Tests {
         let settings = try DomainConfigurationText.parse(machine.text, file: "vm.cfg").settings
 
         #expect(settings.others.map { "\($0.key)=\($0.value.flatText)" } == kept)
-        #expect(machine.notes.count == notes)
+        // One more note says that the machine has no disk.
+        #expect(machine.notes.count == notes + 1)
     }
 
     @Test("appliances, and repositories below the added folder, are named")

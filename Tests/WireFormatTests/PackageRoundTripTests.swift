@@ -6,7 +6,7 @@ import WireFormat
 
 @Suite("The content of a package is the same after decoding")
 struct PackageRoundTripTests {
-    @Test("with every value of a machine and of an image")
+    @Test("with every value of a machine and of an image; so are an export and the change of a template")
     func roundTrips() throws {
         var member = PackageMember(name: "setup.iso", format: .raw, length: 9, size: Mebibytes(1))
         (member.isPacked, member.isCD, member.firmware) = (true, true, .uefi)
@@ -20,8 +20,15 @@ struct PackageRoundTripTests {
         let command = PoolCommand.storageReported(TaskID(7), server: ServerID(3), session: SessionNumber(1), attempt: 1, .done(findings))
         var export = ExportRequest(.ova, disks: [], to: .numbered(RepositoryID(1)))
         export.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop"])
+        let needs = MachineRequirements(domainType: .hvm, memory: Mebibytes(64), virtualCPUs: 1, interfaces: [], disks: [])
+        let change = TemplateChange(
+            name: try #require(TemplateName("erp")), description: "ä",
+            configuration: ConfigurationChange(
+                basis: 7, configuration: "name = 'erp'", requirements: needs, keepsDomain: false, hostSettings: [.key("bootloader")]))
 
-        for command in [command, .machine(.numbered(VirtualMachineID(7)), .export(export))] {
+        for command in [
+            command, .machine(.numbered(VirtualMachineID(7)), .export(export)), .template(.numbered(TemplateID(3)), .change(change)),
+        ] {
             let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
             #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)

@@ -31,14 +31,6 @@ extension WireSamples {
             .repository(repository, .rename(try #require(RepositoryName("store")))), .repository(.numbered(RepositoryID(9)), .remove),
             .volume(volume, .resize(Mebibytes(1 << 20))), .volume(.numbered(VolumeID(7)), .approve(true)), .volume(volume, .approve(false)),
             .volume(volume, .delete), .template(template, .approve(true)), .template(.numbered(TemplateID(8)), .delete),
-            .template(
-                template,
-                .change(
-                    TemplateChange(
-                        name: name, description: "ä",
-                        configuration: ConfigurationChange(
-                            basis: 7, configuration: "name = 'web01'", requirements: requirements, keepsDomain: false,
-                            hostSettings: [.key("bootloader")])))),
             .createTemplate(
                 TemplateDefinition(
                     name: name, description: "ä", configuration: "name = 'web01'", requirements: requirements, volumes: definitions,
