@@ -62,7 +62,7 @@ reaches() {
   [ -p "$work/keys" ] || mkfifo "$work/keys"
   : > "$work/console"
   # Each connection is short, because the client takes the slow clock of a silent server for a lost connection.
-  until grep -aq 'LOADER-[a-z]*[^a-z]' "$work/console" || [ $SECONDS -ge $end ]; do
+  until [ "$(grep -ac LOADER- "$work/console")" -ge 3 ] || [ $SECONDS -ge $end ]; do
     timeout 15 "$program" vm console "$1" --pool "$work/pool.json" >> "$work/console" 2>&1 <>"$work/keys" || sleep 0.5
   done
   grep -a -o -m1 "LOADER-$2" "$work/console" || { tail -5 "$work/console" | cat -v; return 1; }
