@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -14,6 +15,8 @@ from playwright.sync_api import sync_playwright
 
 HERE = Path(__file__).parent
 PASSWORD = "a good password"
+# With OVM_PAGES=Sources/WebUI, the agents serve that folder. So a changed page needs no new program.
+PAGES = ["--pages", os.path.abspath(os.environ["OVM_PAGES"])] if "OVM_PAGES" in os.environ else []
 # Chromium writes these itself when an answer is an error or a connection ends. Tests that provoke that allow them.
 PROVOKED = ("Failed to load resource", "net::ERR_", "WebSocket connection")
 
@@ -29,6 +32,8 @@ class Pool:
         self.file = Path(folder) / "pool.json"
         self.servers = {server["name"]: server for server in json.loads(self.file.read_text())["servers"]}
         self.first = next(name for name, server in self.servers.items() if server["query"] in self.address)
+        for name in self.servers if PAGES else []:
+            self.restart(name)
 
     def run(self, *arguments, text=None, isChecked=True):
         done = subprocess.run([self.ovm, *arguments], env=os.environ | {"OVM_POOL": str(self.file)}, input=text, text=True, capture_output=True)
@@ -51,8 +56,21 @@ class Pool:
     def start(self, name):
         """Starts the agent of a server again after its end."""
         with open(f"{self.folder}/{name}/agent.log", "a") as log:
-            agent = subprocess.Popen([self.ovm, "agent", "run", "--data", f"{self.folder}/{name}"], stdout=log, stderr=log)
+            agent = subprocess.Popen([self.ovm, "agent", "run", "--data", f"{self.folder}/{name}", *PAGES], stdout=log, stderr=log)
         self.servers[name]["pid"] = agent.pid
+
+    def restart(self, name):
+        ended = os.pidfd_open(self.servers[name]["pid"])
+        self.signal(signal.SIGTERM, name)
+        select.select([ended], [], [])
+        os.close(ended)
+        self.start(name)
+        eventually(lambda: "active" in self.run("server", "show", name, isChecked=False) and self.answers(name), 30)
+
+    def answers(self, name):
+        host, port = self.servers[name]["query"].removeprefix("https://").rsplit(":", 1)
+        with socket.socket() as link:
+            return link.connect_ex((host, int(port))) == 0
 
     def close(self):
         subprocess.run([self.ovm, "pool", "demo", "--dir", self.folder, "--stop"], check=False, stdout=subprocess.DEVNULL)
