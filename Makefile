@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-xen-uefi test-storage test-backup-xen test-moves test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-backups test-web-types screenshots demo demo-once bench bench-peers bench-xen chaos test-halted test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-xen-uefi test-storage test-backup-xen test-moves test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-backups test-web-types contact-sheets screenshots demo demo-once bench bench-peers bench-xen chaos test-halted test-judge soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -267,6 +267,9 @@ test-web: pages release deps-web ## Test the web UI in a browser, with a real po
 
 test-web-backups: pages release deps-web ## Make and restore backups in a browser, with restic (about two minutes)
 	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/Web/slow_backups.py
+
+contact-sheets: pages release deps-web ## Take pictures of all screens, in both themes and sizes, into .build/contact-sheets
+	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/Web/every_screen.py .build/contact-sheets
 
 screenshots: pages release deps-web ## Take the pictures of the README again
 	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/Web/screenshots.py

@@ -1,6 +1,7 @@
 // The entry: session, route and the screen.
 import { firstSession } from "./first.js";
 import "./theme.js";
+import "./cut-text.js";
 import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./preact.js";
 import { now, PoolContext } from "./pool.js";
 import { useMoment } from "./past.js";

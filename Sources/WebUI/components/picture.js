@@ -11,6 +11,8 @@ const SMALLEST = 0.018;
 const memory = (machine) => machine.requirements.memoryMiB;
 /** @type {Record<string, string>} */
 const RESOURCES = { memory: "memory", virtualCPUs: "virtual CPUs", network: "network", disk: "disk space" };
+/** A server with more machines than this names only those that have room in their block. */
+const MOST_LABELS = 30;
 const ORDER = ["bad", "warn", "busy", "held", "good", "quiet"];
 
 /** @typedef {{ machine?: API.Machine, status: Look, memory: number, count: number }} Area */
@@ -39,8 +41,36 @@ function blocksOf(machines, total) {
   return all.sort((a, b) => ORDER.indexOf(a.status.tone) - ORDER.indexOf(b.status.tone));
 }
 
-/** @param {{ block: Area, server: string }} props */
-function Block({ block, server }) {
+/**
+ * Whether the beginning of a name is readable in a block. A letter is at most 8 pixels wide.
+ * @param {API.Machine} machine @param {number} pixels
+ */
+const hasRoom = (machine, pixels) => pixels >= 8 * Math.min(machine.name.length, 16) + (machineStatus(machine).tone === "good" ? 16 : 34);
+
+/**
+ * The names that have no room in the bar, in the order of their blocks.
+ * @param {{ machines: API.Machine[] }} props
+ */
+function Labels({ machines }) {
+  const rank = (/** @type {API.Machine} */ machine) => ORDER.indexOf(machineStatus(machine).tone);
+  return html`
+    <div class="labels">
+      ${[...machines].sort((a, b) => rank(a) - rank(b) || memory(b) - memory(a)).map((machine) => {
+        const { tone, symbol, word } = machineStatus(machine);
+        return html`
+          <a key=${machine.id} class=${tone} href=${`/ui/vms/${part(machine.name)}`} title=${`${machine.name}: ${word}`}>
+            ${tone !== "good" && html`<${Icon} name=${symbol} size=${12} />`}
+            <span>${machine.name}</span>
+            <small>${size(memory(machine))}</small>
+          </a>
+        `;
+      })}
+    </div>
+  `;
+}
+
+/** @param {{ block: Area, server: string, pixels: number }} props */
+function Block({ block, server, pixels }) {
   const style = { flexGrow: block.memory };
   const { machine, status } = block;
   if (!machine) {
@@ -52,15 +82,15 @@ function Block({ block, server }) {
         href=${`/ui/vms?server=${part(server)}`}
         title=${title}
         aria-label=${title}>
-        <span>${block.count}</span>
+        ${pixels >= 44 && html`<span>${pixels >= 140 ? count(block.count, "machine") : block.count}</span>`}
       </a>
     `;
   }
   const title = `${machine.name}: ${status.word}, ${size(block.memory)}`;
   return html`
     <a class=${`block ${status.tone}`} style=${style} href=${`/ui/vms/${part(machine.name)}`} title=${title} aria-label=${title}>
-      ${status.tone !== "good" && html`<${Icon} name=${status.symbol} size=${14} />`}
-      <span>${machine.name}</span>
+      ${status.tone !== "good" && pixels >= 30 && html`<${Icon} name=${status.symbol} size=${14} />`}
+      ${hasRoom(machine, pixels) && html`<span>${machine.name}</span>`}
     </a>
   `;
 }
@@ -70,6 +100,23 @@ function Block({ block, server }) {
  * @extends {Component<{ server: API.Server, machines: API.Machine[], widest: number }>}
  */
 export class MemoryBar extends Component {
+  /** The width that the largest server would have. */
+  pixels = 0;
+  observer = new ResizeObserver(([{ contentRect }]) => {
+    if (contentRect.width === this.pixels) return;
+    this.pixels = contentRect.width;
+    // The labels change the height, which must not happen while the browser reports sizes.
+    requestAnimationFrame(() => this.forceUpdate());
+  });
+
+  componentDidMount() {
+    this.observer.observe(this.base);
+  }
+
+  componentWillUnmount() {
+    this.observer.disconnect();
+  }
+
   /**
    * Most changes of a large pool concern other servers.
    * @param {MemoryBar["props"]} props
@@ -87,17 +134,23 @@ export class MemoryBar extends Component {
     const free = server.free.memoryMiB;
     const used = machines.reduce((sum, machine) => sum + memory(machine), 0);
     const other = Math.max(0, total - free - used);
+    const pixels = (/** @type {number} */ mebibytes) => (this.pixels * mebibytes) / widest;
+    const isLabelled = this.pixels > 0 && machines.length <= MOST_LABELS;
+    const unnamed = isLabelled ? machines.filter((machine) => !hasRoom(machine, pixels(memory(machine)))) : [];
     return html`
-      <div class="bar" style=${{ width: `${(100 * total) / widest}%` }}>
-        ${blocksOf(machines, total).map((block) => html`
-          <${Block} key=${block.machine?.id ?? block.status.tone} block=${block} server=${server.name} />
-        `)}
-        ${other > 0 && html`<div class="block other" style=${{ flexGrow: other }} title=${`${size(other)} reserved`}></div>`}
-        ${free > 0 && html`
-          <div class="free" style=${{ flexGrow: free }}>
-            <span>${size(free)} free</span>
-          </div>
-        `}
+      <div class="memory">
+        <div class="bar" style=${{ width: `${(100 * total) / widest}%` }}>
+          ${blocksOf(machines, total).map((block) => html`
+            <${Block} key=${block.machine?.id ?? block.status.tone} block=${block} server=${server.name} pixels=${pixels(block.memory)} />
+          `)}
+          ${other > 0 && html`<div class="block other" style=${{ flexGrow: other }} title=${`${size(other)} reserved`}></div>`}
+          ${free > 0 && html`
+            <div class="free" style=${{ flexGrow: free }} title=${`${size(free)} free`}>
+              ${pixels(free) >= 100 && html`<span>${size(free)} free</span>`}
+            </div>
+          `}
+        </div>
+        ${unnamed.length > 0 && html`<${Labels} machines=${unnamed} />`}
       </div>
     `;
   }
@@ -129,7 +182,6 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
             <div class="who">
               <${Icon} name=${isChosen ? "done" : entry.refusal ? "close" : "servers"} />
               <a href=${`/ui/servers/${part(entry.server)}`}>${entry.server}</a>
-              ${isChosen && html`<span class="badge">${bestWord}</span>`}
             </div>
             ${entry.refusal ? html`
               <p>${entry.refusal.message}</p>
@@ -138,6 +190,7 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
                 <div style=${{ width: `${100 - entry.score / 10000}%` }}></div>
               </div>
               <p>
+                ${isChosen && html`<span class="badge">${bestWord}</span>`}
                 ${Math.floor(entry.score / 10000)} % of its ${RESOURCES[scarcest?.[0]] ?? "resources"} stays free
                 ${entry.brokenRules?.map((rule) => html`
                   <br />

@@ -126,7 +126,9 @@ export function Failures({ view }) {
                     </p>
                   `)}
                 </td>
-                <td>${server.unprotectedCount ? `${digits(server.unprotectedCount)} would wait for the server` : "None"}</td>
+                <td data-label="Other machines">
+                  ${server.unprotectedCount ? `${digits(server.unprotectedCount)} would wait for the server` : "None"}
+                </td>
               </tr>
             `)}
           </tbody>

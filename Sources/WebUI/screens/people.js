@@ -177,11 +177,11 @@ function Accounts({ accounts, isAdministrator, again, run }) {
                 ${account.isYours && html`<span class="badge">you</span>`}
               </td>
               <td>${account.role}</td>
-              <td>${account.groups.join(", ") || "–"}</td>
+              <td class=${account.groups.length ? "" : "none"}>${account.groups.join(", ") || "–"}</td>
               <td>
                 <${Status} status=${STATUSES[account.status]} />
               </td>
-              <td>
+              <td class=${account.expiresAt ? "" : "none"} data-label="Expires">
                 <${Time} at=${account.expiresAt} />
               </td>
               <td>${isAdministrator && html`<${Menu} label=${`Actions for ${account.name}`} items=${menu(account)} />`}</td>
@@ -234,8 +234,8 @@ function Groups({ groups, isAdministrator, again, run }) {
                 <td>
                   <a href=${`/ui/vms?q=${part(group.name)}`}>${count(group.machineCount, "machine")}</a>
                 </td>
-                <td>${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
-                <td>${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
+                <td data-label="Memory">${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
+                <td data-label="Virtual CPUs">${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
                 <td>
                   ${isAdministrator && html`
                     <${Menu}

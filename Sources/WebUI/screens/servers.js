@@ -72,7 +72,7 @@ const Servers = ({ view }) =>
       items=${view.list("servers")}
       columns=${COLUMNS}
       rowHeight=${56}
-      narrowHeight=${84}
+      narrowHeight=${104}
     />
   ` : (
     view.isComplete && html`

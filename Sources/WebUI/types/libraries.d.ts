@@ -9,6 +9,7 @@ declare module "*/parts/preact.js" {
   export class Component<Properties> {
     props: Properties;
     base: HTMLElement;
+    forceUpdate(): void;
   }
 
   interface Context<Value> {
