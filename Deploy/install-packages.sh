@@ -46,8 +46,9 @@ case $purpose in
   chaos) packages=(python3 iproute2 nftables util-linux) ;;
   # For programs that install-schemathesis.sh takes from PyPI.
   python) packages=(python3-venv) ;;
-  # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
-  browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
+  # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
+  # reads the QR code of a second factor, and oathtool makes its codes.
+  browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools) ;;
   *)
     echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package firmware uefi servers cloud-init laboratory benchmarks peers chaos python browser" >&2
     exit 2

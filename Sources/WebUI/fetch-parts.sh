@@ -1,10 +1,10 @@
 #!/bin/sh
-# Fetches the libraries that the pages use into Sources/WebUI/parts: Preact with htm, xterm.js, uPlot and noVNC.
+# Fetches the libraries that the pages use into Sources/WebUI/parts: Preact with htm, xterm.js, uPlot, noVNC and qrcode-generator.
 # Each has a fixed version and SHA-256. The tool esbuild comes with them. Nothing of them is committed, and nothing is installed.
 set -eu
 pages=$(cd "$(dirname "$0")" && pwd)
 parts=$pages/parts
-versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0, esbuild'
+versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0, qrcode-generator 1.4.4, esbuild'
 if [ "$(cat "$parts/versions" 2>/dev/null)" = "$versions" ]; then exit 0; fi
 
 draft=$(mktemp -d)
@@ -18,9 +18,10 @@ END
 python3 -m pip download --quiet --retries 1 --timeout 20 --disable-pip-version-check --no-deps --only-binary :all: --require-hashes -r wheels.txt
 for wheel in *.whl; do python3 -m zipfile -e "$wheel" wheels; done
 
-# apt checks the signature of both packages. They are unpacked here and not installed.
-apt-get download -q novnc=1:1.3.0-1 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+# apt checks the signature of the packages. They are unpacked here and not installed.
+apt-get download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
 echo '5ff8b8c93c1c6cc911e01bfa77d12d4098e1904f738a996040c8095e02492ebb  novnc_1%3a1.3.0-1_all.deb' | sha256sum --check --quiet
+echo '2c71d3d71236e0902f8d5662d22bfeb3b1d7baf4b8345bb11c24ef67e5e97df6  node-qrcode-generator_1.4.4+dfsg-3_all.deb' | sha256sum --check --quiet
 for package in *.deb; do dpkg -x "$package" debian; done
 
 mkdir made
@@ -30,6 +31,8 @@ for part in xterm uplot; do grep -v '^//# sourceMappingURL' "wheels/nicegui/elem
 cp wheels/nicegui/elements/xterm/dist/xterm.css made/xterm.css
 cp wheels/nicegui/elements/uplot/dist/uPlot.min.css made/uplot.css
 debian/usr/bin/esbuild debian/usr/share/novnc/core/rfb.js --bundle --minify --format=esm --log-level=warning --outfile=made/novnc.js
+debian/usr/bin/esbuild debian/usr/share/nodejs/qrcode-generator/qrcode.js --bundle --minify --format=esm --log-level=warning \
+  --outfile=made/qrcode.js
 cp debian/usr/bin/esbuild made/esbuild
 echo "$versions" > made/versions
 

@@ -15,7 +15,7 @@ PACKED = PAGES / "packed"
 # The browser asks for these files. Each gets everything that it imports, because 30 requests would delay the first picture.
 ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css"]
 # Only the screens that need these large libraries load them.
-LATE = ["parts/novnc.js", "parts/uplot.js", "parts/xterm.js"]
+LATE = ["parts/novnc.js", "parts/qrcode.js", "parts/uplot.js", "parts/xterm.js"]
 OTHERS = ["index.html", "icon.svg", "parts/uplot.css", "parts/xterm.css"]
 
 

@@ -88,6 +88,16 @@ export const ACTIONS = table({
   "delete-rule": deletion("rule", "The pool no longer follows this rule when it places machines."),
   "delete-group": deletion("group", "The group is deleted together with its limits."),
   "delete-account": deletion("account", "Its sessions and tokens end at once. Its machines stay."),
+  "remove-second-factor": deletion(
+    "the second factor of", "The password alone then logs in. If the pool requires a second factor, that login sets up a new one.", "Remove",
+  ),
+  "require-second-factor": {
+    word: "Require", noun: "a second factor for", danger: DISRUPTIVE,
+    warning: "Other people who have none are logged out, and set one up at their next login. Tokens and single sign-on do not change.",
+  },
+  "waive-second-factor": {
+    word: "Stop requiring", noun: "a second factor for", danger: DISRUPTIVE, warning: "Accounts that have a second factor keep it.",
+  },
   "end-token": deletion("", "The browser or script that uses it loses its access at once.", "End"),
   "revoke-join-token": deletion("token", "No server can join with this token any more.", "Revoke"),
   "remove-server": deletion("server", "The server leaves the pool for good. To return, it must join again.", "Remove"),

@@ -12,6 +12,7 @@ const PARTS = [
     "https://github.com/xtermjs/xterm.js",
   ],
   ["uPlot", "1.6", "MIT", "Copyright 2025 Leon Sorokin", "https://github.com/leeoniya/uPlot"],
+  ["qrcode-generator", "1.4", "MIT", "Copyright 2009 Kazuhiko Arase", "https://github.com/kazuhikoarase/qrcode-generator"],
   ["noVNC", "1.3", "MPL-2.0", "Copyright 2022 The noVNC authors", "https://github.com/novnc/noVNC"],
   [
     "pako, part of noVNC",

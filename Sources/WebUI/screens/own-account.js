@@ -1,13 +1,15 @@
-// Your own password, SSH keys, sessions and tokens.
+// Your own password, second factor, SSH keys, sessions and tokens.
 import { html, useState } from "../base/preact.js";
 import { linesOf } from "../base/addresses.js";
 import { getAll, part, request } from "../base/api.js";
+import { usePool } from "../base/pool.js";
 import { addToken } from "../base/secrets.js";
 import { useSession } from "../base/session.js";
 import { Button, Card, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Dialog, Field, FormDialog } from "../components/dialog.js";
 import { describeKey, useAccountKeys } from "../components/network-parts.js";
+import { SecondFactorCard } from "./own-second-factor.js";
 
 /**
  * A secret that is shown once.
@@ -122,9 +124,12 @@ function SSHKeys({ account, canAct }) {
   `;
 }
 
-/** @param {{ again: () => void, run: Run, blockedReason?: string }} props */
-export function OwnAccount({ again, run, blockedReason }) {
+/** @param {{ accounts: API.Account[], again: () => void, run: Run, blockedReason?: string }} props */
+export function OwnAccount({ accounts, again, run, blockedReason }) {
   const { account } = useSession();
+  const isRequired = usePool().pool?.settings.requireSecondFactor;
+  // The session has the account as it was at the login.
+  const present = accounts.find((entry) => entry.isYours) ?? account;
   const path = /** @type {const} */ (`/accounts/${part(account.name)}`);
   const [dialog, setDialog] = useState(null);
   const [round, setRound] = useState(0);
@@ -143,7 +148,7 @@ export function OwnAccount({ again, run, blockedReason }) {
       ${tokens.map((token) => html`
         <li key=${token.number}>
           <div>
-            <b>${token.label || "Without a label"}</b>
+            <b>${token.label || (token.isSession ? "A login" : "Without a label")}</b>
             <span>
               ${token.role},${" "}
               ${token.expiresAt ? html`
@@ -162,7 +167,7 @@ export function OwnAccount({ again, run, blockedReason }) {
     </ul>
   `;
   return html`
-    <div class="columns">
+    <div class="flow">
       <${Card} title=${account.name}>
         <p>
           You are ${account.role === "administrator" ? "an" : "a"} ${account.role}
@@ -172,6 +177,7 @@ export function OwnAccount({ again, run, blockedReason }) {
           Change password
         <//>
       <//>
+      <${SecondFactorCard} account=${present} isRequired=${isRequired} canAct=${!blockedReason} again=${again} />
       <${SSHKeys} account=${account} canAct=${!blockedReason} />
       <${Card} title="Sessions">${value && rows(value.filter((token) => token.isSession))}<//>
       <${Card}

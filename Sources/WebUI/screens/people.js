@@ -137,10 +137,17 @@ function Accounts({ accounts, isAdministrator, again, run }) {
     setDialog(null);
     again();
   };
+  const removeSecondFactor = (/** @type {API.Account} */ account) =>
+    request("POST", `/accounts/${part(account.name)}/second-factor/remove`, { body: {} }).then(again);
   /** @param {API.Account} account @returns {MenuItem[]} */
   const menu = (account) => [
     ["Role and groups", "edit", () => setDialog({ kind: "edit", account })],
     ["New password", "lock", () => setDialog({ kind: "password", account })],
+    account.hasSecondFactor && !account.isYours && [
+      "Remove second factor",
+      "trash",
+      () => attempt("remove-second-factor", [account.name], () => removeSecondFactor(account)),
+    ],
     item(account.status === "locked" ? "unlock-account" : "lock-account", account, () =>
       run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
     ),
@@ -163,6 +170,7 @@ function Accounts({ accounts, isAdministrator, again, run }) {
             <th>Role</th>
             <th>Groups</th>
             <th>Status</th>
+            <th>Second factor</th>
             <th>Expires</th>
             <th>
               <span class="hidden">Actions</span>
@@ -181,6 +189,7 @@ function Accounts({ accounts, isAdministrator, again, run }) {
               <td>
                 <${Status} status=${STATUSES[account.status]} />
               </td>
+              <td class=${account.hasSecondFactor ? "" : "none"} data-label="Second factor">${account.hasSecondFactor ? "On" : "–"}</td>
               <td class=${account.expiresAt ? "" : "none"} data-label="Expires">
                 <${Time} at=${account.expiresAt} />
               </td>

@@ -12,6 +12,7 @@ import { Status } from "../components/icon.js";
 import { AvailabilityCard } from "../components/protection.js";
 import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
+import { RequirementCard } from "./own-second-factor.js";
 
 /** @param {string} text */
 const lines = (text) =>
@@ -201,6 +202,7 @@ export function SettingsScreen() {
         <//>
       `}
       ${view.pool && html`<${AvailabilityCard} pool=${view.pool} canAct=${canAct} />`}
+      ${settings && html`<${RequirementCard} settings=${settings} canAct=${canAct} />`}
       <${JoinTokens} canAct=${canAct} index=${view.index} />
       <${CertificateCard} canAct=${canAct} index=${view.index} />
     </div>

@@ -66,6 +66,16 @@ declare module "*/parts/novnc.js" {
   }
 }
 
+declare module "*/parts/qrcode.js" {
+  /** The version 0 chooses the smallest size. */
+  export default function make(version: 0, correction: "M"): {
+    addData(text: string): void;
+    make(): void;
+    getModuleCount(): number;
+    isDark(row: number, column: number): boolean;
+  };
+}
+
 interface Array<T> {
   toReversed(): T[];
 }
