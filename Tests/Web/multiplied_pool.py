@@ -86,6 +86,8 @@ def multiplied(address, state, servers):
     with ThreadingHTTPServer(("127.0.0.1", 0), MultiplyingHandler) as server:
         server.daemon_threads = True
         server.pool = MultipliedPool(address, state, 3, servers)
+        # A browser closes its connections at any time. Other failures show as a screen that does not load.
+        server.handle_error = lambda *_: None
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             yield f"http://127.0.0.1:{server.server_port}/"

@@ -43,7 +43,7 @@ def administrator(visitor, own_pool):
     def make(path):
         page = visitor(path)
         page.get_by_role("button", name="Use a token instead").click()
-        page.get_by_label("Token").fill(own_pool.run("account", "token", "create", "admin", "--scope", "administrator").split()[-1])
+        page.get_by_label("Token").fill(own_pool.run("account", "token", "create").strip())
         page.keyboard.press("Enter")
         return page
 

@@ -6,7 +6,7 @@ import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { upload } from "../base/upload.js";
-import { count, percent, size, storageStatus } from "../base/words.js";
+import { count, percent, serverNames, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
@@ -398,8 +398,8 @@ function Repositories({ view, canApprove }) {
                 <${Icon} name="storage" />
                 <div>
                   <b>${repository.name}</b>
-                  <span>
-                    ${repository.location}, on ${repository.servers.join(", ") || "no server"}
+                  <span title=${repository.servers.join(", ")}>
+                    ${repository.location}, on ${serverNames(repository.servers)}
                   </span>
                   ${repository.allocatedMiB !== undefined && html`
                     <span>
