@@ -44,12 +44,6 @@ export function readSize(text, unit) {
   return Math.round(Number(found[1].replace(",", ".")) * factor);
 }
 
-/**
- * Nobody reads a list of 32 names.
- * @param {string[]} names
- */
-export const serverNames = (names) => (names.length > 4 ? count(names.length, "server") : names.join(", ") || "no server");
-
 /** @param {number} share */
 export const percent = (share) => `${Math.floor(share * 100)} %`;
 

@@ -6,7 +6,7 @@ import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { upload } from "../base/upload.js";
-import { count, percent, serverNames, size, storageStatus } from "../base/words.js";
+import { count, percent, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
@@ -393,13 +393,14 @@ function Repositories({ view, canApprove }) {
         <ul class="devices">
           ${repositories.map((repository) => {
             const used = repository.capacityMiB ? 1 - repository.freeMiB / repository.capacityMiB : 0;
+            const names = repository.servers.join(", ") || "no server";
             return html`
               <li key=${repository.id}>
                 <${Icon} name="storage" />
                 <div>
                   <b>${repository.name}</b>
-                  <span title=${repository.servers.join(", ")}>
-                    ${repository.location}, on ${serverNames(repository.servers)}
+                  <span title=${names}>
+                    ${repository.location}, on ${repository.servers.length > 4 ? count(repository.servers.length, "server") : names}
                   </span>
                   ${repository.allocatedMiB !== undefined && html`
                     <span>
