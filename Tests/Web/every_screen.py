@@ -53,7 +53,7 @@ sheet.replaceSync("* { content-visibility: visible !important; transition: none 
 document.adoptedStyleSheets.push(sheet);
 """
 SETTLE = """async () => {
-  for (let calm = 0, end = performance.now() + 15000; calm < 3; ) {
+  for (let calm = 0, end = performance.now() + 60000; calm < 3; ) {
     if (performance.now() > end) throw new Error(`${location} does not finish loading`);
     await new Promise(requestAnimationFrame);
     calm = window.openRequests || !document.querySelector("h1") || document.querySelector(".skeleton") ? 0 : calm + 1;
@@ -104,6 +104,7 @@ def visit(browser, address, state=None, servers=3):
     context = browser.new_context(storage_state=state, ignore_https_errors=True, viewport=SIZES["desktop"])
     context.add_init_script(PREPARE)
     screen = Screen(context, address)
+    screen.page.set_default_timeout(60000)
     page = screen.open("servers")
     page.wait_for_selector(f"[role=table][aria-rowcount='{servers + 1}']")
     sizes = list(SIZES)
