@@ -26,7 +26,7 @@ MACHINE, SERVER, NETWORK, GROUP = long_name("web", 80), long_name("bravo", 63), 
 # The screens that all.js does not have in its table, because their address has a name or a query.
 ADDRESSES = {
     "PoolScreen": [""],
-    "MachineScreen": [f"vms/{MACHINE}", f"vms/{long_name('off', 80)}"],
+    "MachineScreen": [f"vms/{MACHINE}", f"vms/{long_name('off', 80)}", "vms/web01?tab=placement"],
     "NewMachineScreen": ["vms/new", "vms/new?from=form", "vms/new?from=import", "vms/new?from=config"],
     "ConsoleScreen": [f"vms/{MACHINE}/console"],
     "DisplayScreen": [f"vms/{MACHINE}/display"],
@@ -122,6 +122,8 @@ def visit(browser, address, state=None, servers=3):
     try:
         for path in addresses():
             yield from show(path)
+            if "?" in path:
+                continue
             for tab in page.locator("[role=tab][aria-selected=false]").evaluate_all("(tabs) => tabs.map((tab) => tab.id)"):
                 yield from show(f"{path}?tab={tab.removeprefix('tab-')}")
     finally:
