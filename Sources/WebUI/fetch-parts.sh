@@ -21,7 +21,8 @@ for wheel in *.whl; do python3 -m zipfile -e "$wheel" wheels; done
 # apt checks the signature of the packages. They are unpacked here and not installed.
 apt-get download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
 echo '5ff8b8c93c1c6cc911e01bfa77d12d4098e1904f738a996040c8095e02492ebb  novnc_1%3a1.3.0-1_all.deb' | sha256sum --check --quiet
-echo '2c71d3d71236e0902f8d5662d22bfeb3b1d7baf4b8345bb11c24ef67e5e97df6  node-qrcode-generator_1.4.4+dfsg-3_all.deb' | sha256sum --check --quiet
+echo '2c71d3d71236e0902f8d5662d22bfeb3b1d7baf4b8345bb11c24ef67e5e97df6  node-qrcode-generator_1.4.4+dfsg-3_all.deb' |
+  sha256sum --check --quiet
 for package in *.deb; do dpkg -x "$package" debian; done
 
 mkdir made

@@ -133,7 +133,7 @@ def visit(browser, address, state=None, servers=3):
 def write_sheets(browser, folder, name, pictures, size):
     columns, rows, width = (3, 2, 660) if size == "desktop" else (7, 1, 280)
     page = browser.new_page(viewport={"width": columns * (width + 8) + 8, "height": 400})
-    style = f"body {{ display: grid; grid-template-columns: repeat({columns}, {width}px); gap: 8px; background: #888; font: 13px sans-serif }}"
+    style = f"body {{ display: grid; grid-template-columns: repeat({columns}, {width}px); gap: 8px; background: #888 }}"
     for number, first in enumerate(range(0, len(pictures), columns * rows), 1):
         cells = [f'<div>{path}<img width="{width}" src="data:image/png;base64,{base64.b64encode(picture).decode()}"></div>'
                  for path, picture in pictures[first:first + columns * rows]]

@@ -5,8 +5,8 @@
   const faults = [];
   const styles = new Map();
   const styleOf = (element) => styles.get(element) ?? styles.set(element, getComputedStyle(element)).get(element);
-  const nameOf = (element) =>
-    [element.parentElement.closest("[class]"), element].filter(Boolean).map((part) => [part.localName, ...part.classList].join(".")).join(" ");
+  const selectorOf = (element) => [element.localName, ...element.classList].join(".");
+  const nameOf = (element) => [element.parentElement.closest("[class]"), element].filter(Boolean).map(selectorOf).join(" ");
   const quote = (text) => `"${text.words.slice(0, 30)}" in ${nameOf(text.element)}`;
   const EVERYWHERE = { left: -Infinity, right: Infinity, top: -Infinity, bottom: Infinity };
   const common = (a, b) => ({
@@ -60,7 +60,8 @@
         { left, right, top: top + height / 6, bottom: bottom - height / 6 }
       )).filter(hasArea);
       const place = placeOf(element);
-      return { element, node, words: node.data.trim(), lines, place, shown: lines.map((line) => common(line, place.shown)).filter(hasArea) };
+      const shown = lines.map((line) => common(line, place.shown)).filter(hasArea);
+      return { element, node, words: node.data.trim(), lines, place, shown };
     }),
   );
   const boxes = elements.filter((element) => isPainted(element) || isPicture(element)).map((element) => {
@@ -112,6 +113,7 @@
   for (const dialog of document.querySelectorAll("dialog[open]"))
     if (dialog.scrollWidth > dialog.clientWidth + SLACK) faults.push(["sideways", "the dialog"]);
   // Nobody can scroll to the end of a fixed bar.
-  for (const text of texts.filter((text) => styleOf(text.place.layer).position === "fixed" && isBeyond(text))) faults.push(["cut", quote(text)]);
+  for (const text of texts.filter((text) => styleOf(text.place.layer).position === "fixed" && isBeyond(text)))
+    faults.push(["cut", quote(text)]);
   return faults;
 }

@@ -12,7 +12,7 @@ FIND_FAULTS = (Path(__file__).parent / "layout_faults.js").read_text()
 LONG = "a_name_without_a_place_for_a_line_break"
 PLANTED = {
     "text on text": ('<p>first</p><p style="margin-top: -34px">second</p>', "overlap"),
-    "text on a box": (f'<div style="display: grid; grid-template-columns: 50px 1fr"><b>{LONG}</b><i style="background: red"></i></div>', "overlap"),
+    "text on a box": (f'<div style="display: grid; grid: auto / 50px 1fr"><b>{LONG}</b><i style="background: red"></i></div>', "overlap"),
     "text outside its box": (f'<p style="width: 50px; border: 1px solid">{LONG}</p>', "outside"),
     "cut without a sign": (f'<p style="width: 50px; overflow: hidden" title="{LONG}">{LONG}</p>', "cut"),
     "cut without a title": (f'<p style="width: 50px; overflow: hidden; text-overflow: ellipsis">{LONG}</p>', "cut"),

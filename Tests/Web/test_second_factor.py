@@ -53,13 +53,13 @@ def administrator(visitor, own_pool):
 def code_of(secret, steps=0):
     """The pool takes each step once, and also the step after the present one."""
     command = ["oathtool", "--totp", "--base32", "--now", f"@{int(time.time()) + 30 * steps}", secret]
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+    return subprocess.check_output(command, text=True).strip()
 
 
 def scan(page, folder):
     page.wait_for_selector(".new-secret path[d]")
     page.get_by_role("img", name="QR code").screenshot(path=folder / "code.png")
-    address = subprocess.run(["zbarimg", "--raw", "--quiet", folder / "code.png"], check=True, capture_output=True, text=True).stdout.strip()
+    address = subprocess.check_output(["zbarimg", "--raw", "--quiet", folder / "code.png"], text=True).strip()
     assert address.startswith("otpauth://totp/")
     secret = parse_qs(urlsplit(address).query)["secret"][0]
     assert page.locator(".new-secret code").inner_text().replace(" ", "") == secret

@@ -89,7 +89,7 @@ export const ACTIONS = table({
   "delete-group": deletion("group", "The group is deleted together with its limits."),
   "delete-account": deletion("account", "Its sessions and tokens end at once. Its machines stay."),
   "remove-second-factor": deletion(
-    "the second factor of", "The password alone then logs in. If the pool requires a second factor, that login sets up a new one.", "Remove",
+    "the second factor of", "The password alone then logs in. If the pool requires a second factor, that login sets one up.", "Remove",
   ),
   "require-second-factor": {
     word: "Require", noun: "a second factor for", danger: DISRUPTIVE,

@@ -98,7 +98,9 @@ export function RemedyButton({ remedy }) {
   if (change && mayAct(session, "user") && !view.blockedReason) {
     const way = remedy.action === "vm-force-stop" ? "force" : undefined;
     const begin = () => attempt(change.action, [remedy.target], change.run, { isGuess: true, way });
-    return html`<button type="button" class="button small advised" onClick=${begin}>${ACTIONS[change.action].word} ${remedy.target}</button>`;
+    return html`
+      <button type="button" class="button small advised" onClick=${begin}>${ACTIONS[change.action].word} ${remedy.target}</button>
+    `;
   }
   const link = linkOf(remedy, view);
   if (!link || link.page === location.pathname + location.search) return null;
