@@ -28,14 +28,15 @@ struct Scene {
     init(
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none, consoles: (any ConsoleGateway)? = nil, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
-        rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil
+        rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil, forwarding: (any MemberForwarding)? = nil
     ) async throws {
         archive = FakeArchive(pool: gateway)
         authority = try CertificateAuthority.create(pool: Self.pool)
         service = PoolAPI(
             gateway: gateway, archive: archive, issuer: CurrentAuthority(authority), clock: gateway.clock, monitoring: monitoring,
             review: review,
-            consoles: consoles, audit: audit, volumes: volumes, signOn: signOn, backups: backups, pages: pages, rehearsals: rehearsals)
+            consoles: consoles, audit: audit, volumes: volumes, signOn: signOn, backups: backups, pages: pages, rehearsals: rehearsals,
+            forwarding: forwarding)
         operatorKey = try PrivateKey.generate()
         let admin = AccountDefinition(
             name: "admin", role: .administrator, token: Self.digest("admin-secret"), certificateKey: operatorKey.publicKeyFingerprint)

@@ -156,8 +156,8 @@ private let cancelled = DomainOperationResult.failed(cause: "The migration was c
         #expect(during == .paused && free == Mebibytes(61 * 1_024) && early == .failed(cause: SimulatedRefusal.stillBuilding(1).message))
         #expect(told.kinds == ["created", "received"] && told.results == [.done])
         #expect(run == .done && target.model.domainReports.first?.ownership?.epoch == PlacementEpoch(2))
-        // One eighth of each of two CPUs, for 90 s on the other host.
-        #expect(usage.processorTime == .milliseconds(90_000 / 4))
+        // As with Xen, the 90 s on the other host do not count.
+        #expect(usage.processorTime == .zero)
         _ = target.elapse(500)
         #expect(target.state(of: 1) == .ended(.reboot))
     }

@@ -51,10 +51,18 @@ struct UsageTests {
         #expect(usage.count == 1 && told.domain == 1 && told.ownership.machine == VirtualMachineID(7))
         #expect(told.memory == 1_024 * 1_048_576)
         #expect(told.disks.map(\.name) == ["xvda", "xvdb", "xvdc"] && told.interfaces.map(\.name) == ["0", "1"])
-        #expect(told.disks.first == DiskUsage(name: "xvda", readBytes: 200 * 16_384, writtenBytes: 120 * 8_192, reads: 200, writes: 120))
-        #expect(
-            told.interfaces.first
-                == InterfaceUsage(name: "0", receivedBytes: 450_000, sentBytes: 90_000, receivedPackets: 500, sentPackets: 300))
+        let (disk, interface) = (try #require(told.disks.first), try #require(told.interfaces.first))
+        #expect([disk.readBytes, disk.writtenBytes, interface.receivedBytes, interface.sentBytes].allSatisfy { $0 ?? 0 > 0 })
+    }
+
+    @Test("simulated work begins at zero and only grows, at a pace that changes", arguments: [0, 7_020, UInt64.max])
+    func varies(seed: UInt64) {
+        let activity = SimulatedActivity(seed: seed)
+
+        let work = (0...240 as ClosedRange<UInt64>).map { activity.work(after: 15_000 * $0) }
+
+        #expect(work.first == 0 && zip(work, work.dropFirst()).allSatisfy { $0 < $1 })
+        #expect(Set(zip(work, work.dropFirst()).map { $1 &- $0 }).count > 100)
     }
 
     @Test("the usage restarts at zero after a power failure, even if the domain numbers repeat")

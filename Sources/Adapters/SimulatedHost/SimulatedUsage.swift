@@ -4,11 +4,15 @@ package import PoolModel
 
 /// The running time of a domain.
 struct SimulatedRun: Hashable, Sendable {
-    private var former = Duration.zero
+    private let onEarlierHosts: Duration
+    private var former: Duration
     private var since: MonotonicInstant?
 
     /// - Parameter former: the running time on earlier hosts.
-    init(former: Duration = .zero) { self.former = former }
+    init(former: Duration = .zero) {
+        onEarlierHosts = former
+        self.former = former
+    }
 
     /// Updates the running time after an event.
     mutating func note(_ kind: SimulatedHostEventKind, at instant: MonotonicInstant) {
@@ -23,6 +27,38 @@ struct SimulatedRun: Hashable, Sendable {
     }
 
     func length(at now: MonotonicInstant) -> Duration { former + (since.map { max(.zero, now - $0) } ?? .zero) }
+
+    /// Xen's counters begin at zero after a migration, so the usage follows from this time.
+    func lengthHere(at now: MonotonicInstant) -> Duration { length(at: now) - onEarlierHosts }
+}
+
+/// Work whose pace rises and falls, so that the charts of a simulated machine look like those of a real one.
+struct SimulatedActivity {
+    let seed: UInt64
+
+    /// Returns the work done after a running time. It begins at 0 and only grows, by 1 to 8 for each millisecond on average.
+    func work(after milliseconds: UInt64) -> UInt64 { (position(at: milliseconds) - position(at: 0)) / 1_000 * (1 + random(0, 0) % 8) }
+
+    /// Each millisecond adds 1,000, and two waves change that by less than 550 and 400. So the sum never falls.
+    private func position(at time: UInt64) -> UInt64 {
+        1_000 * time + wave(at: time, period: 20_000, height: 550) + wave(at: time, period: 170_000, height: 400)
+    }
+
+    /// Straight lines between random points, one point for each period.
+    private func wave(at time: UInt64, period: UInt64, height: UInt64) -> UInt64 {
+        let (point, rest) = time.quotientAndRemainder(dividingBy: period)
+        let (left, right) = (random(period, point) % height, random(period, point + 1) % height)
+        return left * (period - rest) + right * rest
+    }
+
+    /// Mixes the bits as SplitMix64 does.
+    private func random(_ series: UInt64, _ point: UInt64) -> UInt64 {
+        var bits: UInt64 = seed &* 0x9E37_79B9_7F4A_7C15
+        bits &+= series << 40 &+ point
+        bits = (bits ^ (bits >> 30)) &* 0xBF58_476D_1CE4_E5B9
+        bits = (bits ^ (bits >> 27)) &* 0x94D0_49BB_1331_11EB
+        return bits ^ (bits >> 31)
+    }
 }
 
 /// The resource usage of a domain in the protocol. It is short so that all domains fit into one line. The client computes the details from
@@ -30,7 +66,7 @@ struct SimulatedRun: Hashable, Sendable {
 struct UsageDocument: Codable, Sendable {
     let domain: UInt32
     let ownership: OwnershipDocument
-    /// The running time of the domain.
+    /// The running time of the domain on this host.
     let nanoseconds: Int64
     /// In MiB.
     let memory: Int
@@ -47,10 +83,14 @@ struct UsageDocument: Codable, Sendable {
             counts.contains(disks), counts.contains(interfaces)
         else { throw DocumentFault("the usage values of domain \(domain) are impossible") }
         let milliseconds = UInt64(nanoseconds / 1_000_000)
-        /// Returns a count for a rate per second. Devices further back in the list have lower counts.
-        func count(_ perSecond: UInt64, _ place: Int) -> UInt64 { milliseconds * perSecond / (1_000 * UInt64(place + 1)) }
+        let owner = try ownership.ownership()
+        /// Returns a count for an average rate per second. Devices further back in the list have lower counts.
+        func count(_ perSecond: UInt64, _ place: Int) -> UInt64 {
+            let activity = SimulatedActivity(seed: owner.machine.number &* 1_000 &+ perSecond)
+            return activity.work(after: milliseconds) * perSecond / (1_000 * UInt64(place + 1))
+        }
         return DomainUsage(
-            domain: domain, ownership: try ownership.ownership(),
+            domain: domain, ownership: owner,
             // The domain uses one eighth of each of its CPUs. The calculation uses milliseconds, so it cannot overflow.
             processorTime: .milliseconds(Int64(milliseconds) / 8 * Int64(virtualCPUs)), memory: UInt64(memory) * 1_048_576,
             disks: (0..<disks).map { place in
@@ -88,7 +128,7 @@ extension SimulatedHostModel {
             let requirements = specification.requirements
             return UsageDocument(
                 domain: number, ownership: OwnershipDocument(specification.ownership),
-                nanoseconds: (runs[number]?.length(at: now) ?? .zero).wholeNanoseconds, memory: domain.memory.count,
+                nanoseconds: (runs[number]?.lengthHere(at: now) ?? .zero).wholeNanoseconds, memory: domain.memory.count,
                 // Use the number of CPUs from the start, because the total CPU time must never decrease.
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
                 disks: min(requirements.diskPaths.count, DomainUsage.mostDevices),

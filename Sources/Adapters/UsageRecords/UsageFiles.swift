@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import PoolModel
 
 /// The slots of one step length, in files for equal spans of time. Old files are deleted, so the space is limited.
 struct UsageFiles: Sendable {
@@ -22,8 +23,10 @@ struct UsageFiles: Sendable {
     // MARK: Reading
 
     /// The slots from a time on, oldest first. A damaged file gives only the slots before the damage.
-    func slots(since time: Int64, until end: Int64 = .max) -> [UsageSlot] {
-        numbers.filter { ($0 + 1) * span > time && $0 * span < end }.sorted().flatMap { read($0).slots }
+    ///
+    /// - Parameter machine: the only machine whose levels are read; nil for all.
+    func slots(since time: Int64, until end: Int64 = .max, only machine: VirtualMachineID? = nil) -> [UsageSlot] {
+        numbers.filter { ($0 + 1) * span > time && $0 * span < end }.sorted().flatMap { read($0, only: machine).slots }
             .filter { $0.start >= time && $0.start < end }
     }
 
@@ -42,10 +45,10 @@ struct UsageFiles: Sendable {
     }
 
     /// Returns the slots of a file, and the number of bytes that they take.
-    private func read(_ number: Int64) -> (slots: [UsageSlot], length: Int) {
+    private func read(_ number: Int64, only machine: VirtualMachineID? = nil) -> (slots: [UsageSlot], length: Int) {
         guard let bytes = FileManager.default.contents(atPath: path(of: number)) else { return ([], 0) }
         var (slots, length, rest) = ([UsageSlot](), 0, [UInt8](bytes)[...])
-        while let slot = UsageSlot(&rest), slot.start / span == number, slot.start > slots.last?.start ?? 0 {
+        while let slot = UsageSlot(&rest, only: machine), slot.start / span == number, slot.start > slots.last?.start ?? 0 {
             slots.append(slot)
             length = bytes.count - rest.count
         }

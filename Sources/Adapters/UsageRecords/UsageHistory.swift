@@ -14,8 +14,8 @@ package actor UsageHistory {
     private let pool: UniqueIdentifier
     private let short: UsageFiles
     private let long: UsageFiles
-    /// The run time of each domain at the last measurement.
-    private var former: (time: MonotonicInstant, processorTimes: [Domain: Duration])?
+    /// The counters of each domain at the last measurement.
+    private var former: (time: MonotonicInstant, counters: [Domain: Counters])?
     /// The start of the newest slot.
     private var newest: Int64?
     /// The last hour that was checked for a summary.
@@ -26,6 +26,11 @@ package actor UsageHistory {
     private struct Domain: Hashable {
         let number: UInt32
         let ownership: DomainOwnership
+    }
+
+    private struct Counters {
+        let processorTime: Duration
+        let traffic: TrafficCounters
     }
 
     /// - Parameter folder: an absolute path. The folder is made when it is needed.
@@ -68,8 +73,12 @@ package actor UsageHistory {
     /// - Throws: an error if nothing can be written. The next measurement tries again.
     package func record(_ usage: [DomainUsage], at now: AgentTime) throws {
         let own = usage.filter { $0.ownership.pool == pool }
-        let times = Dictionary(own.map { (Domain(number: $0.domain, ownership: $0.ownership), $0.processorTime) }) { first, _ in first }
-        defer { former = (now.monotonic, times) }
+        var counters: [Domain: Counters] = [:]
+        for domain in own {
+            counters[Domain(number: domain.domain, ownership: domain.ownership)] = Counters(
+                processorTime: domain.processorTime, traffic: TrafficCounters(domain))
+        }
+        defer { former = (now.monotonic, counters) }
         let end = now.wall.milliseconds / 1_000 / Self.shortStep * Self.shortStep
         let start = end - Self.shortStep
         // The slots of a file must be in order, and the clock can be set back.
@@ -78,10 +87,13 @@ package actor UsageHistory {
         guard passed > 0 else { return }
         var levels: [VirtualMachineID: UsageLevel] = [:]
         for domain in own {
-            // A domain without a former time was built since.
-            let before = former.processorTimes[Domain(number: domain.domain, ownership: domain.ownership)] ?? .zero
-            let used = max(0, (domain.processorTime - before).wholeNanoseconds / 1_000)
-            let level = UsageLevel(processors: Int(clamping: used / passed), memory: Int(clamping: domain.memory / 1_048_576))
+            // A domain without former counters was built since: by a start, a reboot or a migration.
+            let key = Domain(number: domain.domain, ownership: domain.ownership)
+            let before = former.counters[key]
+            let used = max(0, (domain.processorTime - (before?.processorTime ?? .zero)).wholeNanoseconds / 1_000)
+            let level = UsageLevel(
+                processors: Int(clamping: used / passed), memory: Int(clamping: domain.memory / 1_048_576),
+                traffic: counters[key]?.traffic.traffic(since: before?.traffic, milliseconds: Double(passed)) ?? .unknown)
             levels[domain.ownership.machine] = (levels[domain.ownership.machine] ?? .zero) + level
         }
         let file = start / short.span
@@ -103,17 +115,26 @@ package actor UsageHistory {
     private func sumUp(before end: Int64) throws {
         guard summedUp != end else { return }
         let first = (long.newest ?? 0) + Self.longStep
-        let hours = Dictionary(grouping: short.slots(since: first, until: end)) { $0.start / Self.longStep }
-        for (hour, slots) in hours.sorted(by: { $0.key < $1.key }) {
-            var sums: [VirtualMachineID: UsageLevel] = [:]
-            for (machine, level) in slots.flatMap(\.levels) { sums[machine] = (sums[machine] ?? .zero) + level }
-            let averages = sums.mapValues { $0.divided(by: slots.count) }
-            try long.append(UsageSlot(start: hour * Self.longStep, levels: averages), isFirst: true)
-        }
+        for hour in Self.hours(of: short.slots(since: first, until: end)) { try long.append(hour, isFirst: true) }
         short.prune(at: end)
         long.prune(at: end)
         isWritten = isWritten.filter { $0 * short.span >= end }
         summedUp = end
+    }
+
+    /// The averages of short slots in each hour, oldest first.
+    private static func hours(of slots: [UsageSlot]) -> [UsageSlot] {
+        Dictionary(grouping: slots) { $0.start / longStep }.sorted { $0.key < $1.key }.map { hour, slots in
+            UsageSlot(start: hour * longStep, levels: means(of: slots).mapValues { $0.level(over: slots.count) })
+        }
+    }
+
+    private static func means(of slots: [UsageSlot]) -> [VirtualMachineID: UsageMean] {
+        var means: [VirtualMachineID: UsageMean] = [:]
+        for slot in slots {
+            for (machine, level) in slot.levels { means[machine, default: UsageMean()].add(level) }
+        }
+        return means
     }
 
     // MARK: Reading
@@ -122,12 +143,7 @@ package actor UsageHistory {
     ///
     /// - Parameter time: the beginning, in seconds since 1970, within the last day.
     package func averages(since time: Int64) -> [VirtualMachineID: UsageLevel] {
-        var sums: [VirtualMachineID: (level: UsageLevel, count: Int)] = [:]
-        for (machine, level) in short.slots(since: time).flatMap(\.levels) {
-            let former = sums[machine] ?? (UsageLevel.zero, 0)
-            sums[machine] = (former.level + level, former.count + 1)
-        }
-        return sums.mapValues { $0.level.divided(by: $0.count) }
+        Self.means(of: short.slots(since: time)).mapValues(\.level)
     }
 
     /// The average use in equal steps. A step without a measurement is absent.
@@ -140,12 +156,17 @@ package actor UsageHistory {
         of machine: VirtualMachineID?, since time: Int64, step: Int64, at now: PoolTime
     ) -> [(start: Int64, level: UsageLevel)] {
         let isRecent = time >= now.milliseconds / 1_000 - Self.day - Self.longStep
-        var sums: [Int64: (level: UsageLevel, count: Int)] = [:]
-        for slot in (isRecent ? short : long).slots(since: time) {
-            guard let level = slot.level(of: machine) else { continue }
-            let former = sums[slot.start / step] ?? (UsageLevel.zero, 0)
-            sums[slot.start / step] = (former.level + level, former.count + 1)
+        var slots = (isRecent ? short : long).slots(since: time, only: machine)
+        if !isRecent {
+            // The present hour has no summary yet. Without it, a new machine would have an empty week.
+            let next = slots.last.map { $0.start + Self.longStep } ?? time
+            slots += Self.hours(of: short.slots(since: next, only: machine))
         }
-        return sums.sorted { $0.key < $1.key }.map { ($0.key * step, $0.value.level.divided(by: $0.value.count)) }
+        var means: [Int64: UsageMean] = [:]
+        for slot in slots {
+            guard let level = slot.level(of: machine) else { continue }
+            means[slot.start / step, default: UsageMean()].add(level)
+        }
+        return means.sorted { $0.key < $1.key }.map { ($0.key * step, $0.value.level) }
     }
 }

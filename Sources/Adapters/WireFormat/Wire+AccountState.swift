@@ -20,6 +20,7 @@ extension WireAccountState {
         groups = account.groups.map(\.number)
         if let identity = account.externalIdentity { externalIdentity = WireExternalIdentity(identity) }
         keys = account.keys
+        if let factor = account.secondFactor { secondFactor = WireSecondFactor(factor) }
         changedAt = account.changedAt.number
     }
 
@@ -33,8 +34,24 @@ extension WireAccountState {
         account.groups = groups.map(GroupID.init)
         if hasExternalIdentity { account.externalIdentity = externalIdentity.model }
         account.keys = keys
+        if hasSecondFactor { account.secondFactor = try secondFactor.model() }
         account.changedAt = LogIndex(changedAt)
         return account
+    }
+}
+
+extension WireSecondFactor {
+    init(_ factor: SecondFactor) {
+        self.init()
+        (secret, recoveryCodes, usedSteps) = (Data(factor.secret), factor.recoveryCodes.map { Data($0.bytes) }, factor.usedSteps)
+    }
+
+    func model() throws(WireError) -> SecondFactor {
+        let codes = try recoveryCodes.converted { (data) throws(WireError) in try WireField.digest(data, "second_factor.recovery_codes") }
+        guard let factor = SecondFactor(secret: Array(secret), recoveryCodes: codes, usedSteps: usedSteps) else {
+            throw .outOfRange("second_factor")
+        }
+        return factor
     }
 }
 

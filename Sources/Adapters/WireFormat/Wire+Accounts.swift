@@ -133,6 +133,10 @@ extension WireAccountRequest {
         case .setExternalIdentity(let identity?): .externalIdentity(WireExternalIdentity(identity))
         case .changeKeys(let change): .keys(WireListChange(change) { $0 })
         case .setExternalIdentity(nil): .removeExternalIdentity(true)
+        case .secondFactor(.set(let factor)): .secondFactor(WireSecondFactor(factor))
+        case .secondFactor(.use(.step(let step))): .usedStep(step)
+        case .secondFactor(.use(.recoveryCode(let digest))): .usedRecoveryCode(Data(digest.bytes))
+        case .secondFactor(.remove): .removeSecondFactor(true)
         }
     }
 
@@ -153,6 +157,10 @@ extension WireAccountRequest {
         case .externalIdentity(let identity): return .setExternalIdentity(identity.model)
         case .keys(let wire): return .changeKeys(try wire.model { (key) throws(WireError) in key })
         case .removeExternalIdentity: return .setExternalIdentity(nil)
+        case .secondFactor(let factor): return .secondFactor(.set(try factor.model()))
+        case .usedStep(let step): return .secondFactor(.use(.step(step)))
+        case .usedRecoveryCode(let digest): return .secondFactor(.use(.recoveryCode(try WireField.digest(digest, "account.recovery_code"))))
+        case .removeSecondFactor: return .secondFactor(.remove)
         case nil: throw .unknown("account.request")
         }
     }

@@ -276,10 +276,15 @@ extension WireChangeMachine {
         if let order = change.autostart.order { startOrder = Int64(order) }
         if let delay = change.autostart.delay { startDelaySeconds = delay.components.seconds }
         if let configuration = change.configuration { self.configuration = WireChangeConfiguration(configuration) }
+        switch change.nextStart {
+        case .save(let saved): savedConfiguration = WireChangeConfiguration(saved)
+        case .discard: discardsSaved = true
+        case nil: break
+        }
     }
 
     func model() throws(WireError) -> MachineChange {
-        MachineChange(
+        var change = MachineChange(
             name: hasName ? try WireField.machineName(name, "change.name") : nil,
             memory: hasMebibytes ? Mebibytes(try WireField.amount(mebibytes, "change.mebibytes")) : nil,
             virtualCPUs: hasVirtualCpus ? try WireField.amount(virtualCpus, "change.virtual_cpus") : nil,
@@ -291,6 +296,12 @@ extension WireChangeMachine {
                 delay: hasStartDelaySeconds ? .seconds(try WireField.amount(startDelaySeconds, "change.start_delay_seconds")) : nil),
             configuration: hasConfiguration ? try configuration.model() : nil,
             protection: hasProtection ? try WireField.choice(protection, "change.protection") as ProtectionWish : nil)
+        switch nextStart {
+        case .savedConfiguration(let saved): change.nextStart = .save(try saved.model())
+        case .discardsSaved: change.nextStart = .discard
+        case nil: break
+        }
+        return change
     }
 }
 

@@ -28,6 +28,14 @@ extension WireMachineState {
         isLocked = machine.isLocked
         leftovers = machine.leftovers.map { WireLeftover($0) }
         if let time = machine.migratedAt { migratedAtMilliseconds = time.milliseconds }
+        if let time = machine.bootedAt { bootedAtMilliseconds = time.milliseconds }
+        if let saved = machine.nextStart {
+            nextStart = .with {
+                ($0.configuration, $0.requirements, $0.epoch) = (
+                    saved.configuration, WireRequirements(saved.requirements), saved.epoch.number
+                )
+            }
+        }
         tags = machine.tags.sorted { $0.key < $1.key }.map { tag in
             .with {
                 $0.key = tag.key.text
@@ -53,6 +61,12 @@ extension WireMachineState {
         machine.ports = try ports.converted { (wire) throws(WireError) in try wire.model() }
         machine.leftovers = try leftovers.converted { (wire) throws(WireError) in try wire.model() }
         if hasMigratedAtMilliseconds { machine.migratedAt = PoolTime(milliseconds: migratedAtMilliseconds) }
+        if hasBootedAtMilliseconds { machine.bootedAt = PoolTime(milliseconds: bootedAtMilliseconds) }
+        if hasNextStart {
+            machine.nextStart = NextStart(
+                configuration: nextStart.configuration, requirements: try nextStart.requirements.model(),
+                epoch: PlacementEpoch(nextStart.epoch))
+        }
         for tag in tags { machine.tags[try WireField.tagKey(tag.key, "tag.key")] = tag.value }
         machine.createdAt = LogIndex(createdAt)
         machine.changedAt = LogIndex(changedAt)

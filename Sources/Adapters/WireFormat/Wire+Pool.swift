@@ -60,6 +60,7 @@ extension WireChangeSettings {
         allowedDiskPaths = change.allowedDiskPaths
         disallowedDiskPaths = change.disallowedDiskPaths
         correctsTime = change.correctsTime
+        if let isOn = change.requiresSecondFactor { requiresSecondFactor = isOn }
         if let wanted = change.availability { availability = WireAvailabilityChange(wanted) }
         if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
@@ -73,6 +74,7 @@ extension WireChangeSettings {
             correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil,
             availability: hasAvailability ? try availability.model() : nil)
         change.capacity = try capacity.model()
+        if hasRequiresSecondFactor { change.requiresSecondFactor = requiresSecondFactor }
         return change
     }
 }

@@ -22,6 +22,7 @@ extension WirePoolStateSnapshot {
             voterReplacementNanoseconds = parts.settings.voterReplacement.wholeNanoseconds
             settingsChangedAt = parts.settings.changedAt.number
             allowedDiskPaths = parts.settings.allowedDiskPaths
+            requiresSecondFactor = parts.settings.requiresSecondFactor
         }
         if parts.settings.availability != AvailabilitySettings() { availability = WireAvailability(parts.settings.availability) }
         poolTimeMilliseconds = parts.poolTime.milliseconds
@@ -68,6 +69,7 @@ extension WirePoolStateSnapshot {
         if hasVoterReplacementNanoseconds { parts.settings.voterReplacement = .nanoseconds(voterReplacementNanoseconds) }
         parts.settings.changedAt = LogIndex(settingsChangedAt)
         parts.settings.allowedDiskPaths = allowedDiskPaths
+        parts.settings.requiresSecondFactor = requiresSecondFactor
         if hasAvailability { parts.settings.availability = try availability.model() }
         parts.poolTime = PoolTime(milliseconds: poolTimeMilliseconds)
         parts.appliedIndex = LogIndex(appliedIndex)

@@ -86,6 +86,8 @@ package struct Account: Hashable, Sendable {
     /// Nil for an account that does not expire.
     package var expiry: Expiry?
     package var password: PasswordRecord?
+    /// A login with the password needs it too.
+    package var secondFactor: SecondFactor?
     package var certificateKey: SHA256Digest?
     /// Sorted by number.
     package var tokens: [AccountToken] = []

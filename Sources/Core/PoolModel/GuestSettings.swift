@@ -154,7 +154,8 @@ package enum GuestRequest: Hashable, Sendable {
 extension VirtualMachine {
     /// The size of its texts, which all count in `PoolLimits.allConfigurationBytes`.
     package var textBytes: Int {
-        configuration.utf8.count + (cloudInit.map { $0.keys.reduce($0.userData.count) { $0 + $1.utf8.count } } ?? 0)
+        let saved = nextStart?.configuration.utf8.count ?? 0
+        return configuration.utf8.count + saved + (cloudInit.map { $0.keys.reduce($0.userData.count) { $0 + $1.utf8.count } } ?? 0)
     }
 
     /// The report of the machine's server about an interface. A server reports only what differs from the usual.

@@ -44,6 +44,9 @@ package struct MachinePlacement: Hashable, Sendable {
     /// Whether the server has reported that the domain ran. Such a placement is never started again.
     package var isStarted: Bool { if case .notStarted = domain { false } else { true } }
 
+    /// Whether its guest is about to boot, and does not continue from a saved state or from another server.
+    package var isBooting: Bool { domain == .notStarted(.boot) || domain == .notStarted(.restart) }
+
     /// The saved state from which its domain is built.
     package var savedState: SavedState? { if case .notStarted(.savedState(let savedState)) = domain { savedState } else { nil } }
 

@@ -60,6 +60,16 @@ package struct MachineRequirements: Hashable, Sendable {
     }
 
     package var diskPaths: [String] { disks.map(\.path) }
+
+    /// Sets the size with which the machine starts. The limits grow with it. Nil keeps a value.
+    ///
+    /// - Parameter followsDown: whether a machine that is not paravirtualized, and has no spare memory, gets none. Xen starts a guest with
+    ///   spare memory by populate-on-demand, and it crashes without a balloon driver.
+    package mutating func resize(memory new: Mebibytes?, virtualCPUs count: Int?, followsDown: Bool) {
+        if let new, followsDown, domainType != .pv, maximumMemory == memory { maximumMemory = new }
+        (memory, virtualCPUs) = (new ?? memory, count ?? virtualCPUs)
+        (maximumMemory, maximumVirtualCPUs) = (max(maximumMemory, memory), max(maximumVirtualCPUs, virtualCPUs))
+    }
 }
 
 /// The action after a guest ended by itself (xl.cfg(5), "Event Actions").

@@ -27,6 +27,8 @@ package struct PoolSettings: Hashable, Sendable {
     /// sorted.
     package var allowedDiskPaths: [String] = []
     package var availability = AvailabilitySettings()
+    /// Whether each login with a password needs a second factor.
+    package var requiresSecondFactor = false
     /// The index of the last change. Zero before the first change.
     package var changedAt = LogIndex.zero
 

@@ -225,6 +225,7 @@ package struct MachineChange: Hashable, Sendable {
     package let autostart: AutostartChange
     package let configuration: ConfigurationChange?
     package let protection: ProtectionWish?
+    package var nextStart: NextStartRequest?
 
     package init(
         name: VirtualMachineName? = nil, memory: Mebibytes? = nil, virtualCPUs: Int? = nil, preferredServers: [MemberReference]? = nil,
@@ -285,6 +286,7 @@ package struct PoolSettingsChange: Hashable, Sendable {
     /// The servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
     package let voters: [MemberReference]?
     package let availability: AvailabilityChange?
+    package var requiresSecondFactor: Bool?
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil,

@@ -96,6 +96,7 @@ package enum AccountRequest: Hashable, Sendable {
     case setExternalIdentity(ExternalIdentity?)
     /// Changes the public SSH keys that the account's new machines get by default.
     case changeKeys(ListChange<String>)
+    case secondFactor(SecondFactorRequest)
 }
 
 /// A client's request about one group.
@@ -116,6 +117,8 @@ extension PoolCommand {
     package var minimumFormat: Int {
         switch self {
         case .network: NetworkLimits.format
+        case .changeSettings(let change) where change.requiresSecondFactor != nil: SecondFactor.format
+        case .machine(_, .change(let change)) where change.nextStart != nil: NextStart.format
         case .createMachine(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
         case .createTemplate(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
         case .createMachine(let definition) where definition.hasNetworkSettings: NetworkLimits.format
@@ -157,6 +160,7 @@ extension PoolCommand {
                 .setExternalIdentity:
                 1
             case .changeKeys: NetworkLimits.format
+            case .secondFactor: SecondFactor.format
             }
         case .server(_, .maintenance), .server(_, .declareDead), .server(_, .remove): 1
         case .server(_, .rename): 2

@@ -7,6 +7,9 @@ package struct VirtualMachine: Hashable, Sendable {
     /// The name in the configuration if it differs from `name`.
     package private(set) var configuredName: String?
     package var requirements: MachineRequirements
+    package var nextStart: NextStart?
+    /// The time at which its guest began to run. A migration and a suspend keep it. Nil while the machine is off.
+    package var bootedAt: PoolTime?
     /// Sorted, without duplicates.
     package var preferredServers: [ServerID]
     package var phase = MachinePhase.off(.stopped)

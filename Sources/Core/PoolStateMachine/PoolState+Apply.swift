@@ -39,6 +39,7 @@ extension PoolState {
             RestoreSteps.follow(&self)
             BackupCommands.follow(entry.command, &self)
             DiskMover.followMigrations(&self)
+            NextStartKeeper.follow(&self)
             return .done(result)
         } catch {
             return .refused(error.refusal)
@@ -72,7 +73,7 @@ extension PoolState {
         case .cancelTask(let task): try cancel(task)
         case .restore(let command): try RestoreCommands.carryOut(command, &self)
         case .observed(let machine, let server, let session, let epoch, let observation):
-            try machines.observe(machine, server, session, epoch, observation, serverTable, &context)
+            try machines.observe(machine, server, session, epoch, observation, serverTable, format: formatVersion, &context)
         case .migrationReported(let machine, let server, let session, let epoch, let word):
             try reportMigration(of: machine, server, session, epoch, word)
         case .leftoverGone(let machine, let server, let session, let epoch):

@@ -108,6 +108,10 @@ extension PoolState {
         digest.add(machine.configuration)
         let needs = machine.requirements
         for amount in [needs.memory.count, needs.maximumMemory.count, needs.virtualCPUs, needs.maximumVirtualCPUs] { digest.add(amount) }
+        if let saved = machine.nextStart {
+            for amount in [saved.requirements.memory.count, saved.requirements.virtualCPUs] { digest.add(amount) }
+            digest.add(saved.configuration)
+        }
         return digest.result
     }
 

@@ -88,6 +88,9 @@ package enum APILimits {
     /// The wrong passwords for one name, from all addresses together.
     package static let guessesOfName = 60
     package static let guessPauseOfName = Duration.seconds(2)
+    /// The wrong codes of a second factor that one server takes for an account at once, and the time until it takes one more.
+    package static let codeGuesses = 10
+    package static let codeGuessPause = Duration.seconds(900)
     /// The greatest limits of a group.
     package static let groupMemoryMiB = 1 << 30
     package static let groupVirtualCPUs = 1 << 20
@@ -137,6 +140,8 @@ package enum APILimits {
     package static let stateBytes = 4 * 1_024 * 1_024
     /// The events in one answer or in one step of a stream.
     package static let eventsAtOnce = 1_000
+    /// The bytes of the words of a search in the events.
+    package static let searchBytes = 200
     /// The virtual machines that are named in the document of their server.
     package static let machinesOfServer = 1_000
     /// The virtual machines with their own metrics. More would cost a monitoring system too much.

@@ -21,9 +21,9 @@ package enum ValueForm: Hashable, Sendable {
     case address, printable, localPath, selectingTag, eventObject, eventPrincipal, eventKinds, time, stateCursor, processorVendor
     case processorModel, processorFeatures, entityTags, reason, serverNames, configuration, usagePeriod, usageStep, bootOrder, description
     case configurationVersion, repositoryName, volumeName, newVolumeName, templateName, folder, storedPath, thinPool, url
-    case backupName, backupIdentifier, timeOfDay
+    case backupName, backupIdentifier, timeOfDay, factorSecret, factorCode
     case hostName, publicKey, ipAddress, networkAddress, anyAddress, networkName, newNetworkName, addressRange, firewallRule, guestUser
-    case userData, networkKind
+    case userData, networkKind, searchText
 
     // The words of enumerations.
     case serverStatus, role, domainType, repositoryKind, repositoryStatus, volumeKind, newVolumeKind, volumeStatus, adoptedKind

@@ -27,6 +27,7 @@ package final class PoolAPI: Sendable {
     let volumes: any VolumePort
     let pages: (any PageSource)?
     let rehearsals: (any RehearsalPlayer)?
+    let forwarding: (any MemberForwarding)?
     /// For the web UI. One mirror serves many of these streams, so they cost less than event streams.
     let watchLimit = ConcurrencyLimit(most: APILimits.watches, mostOfPrincipal: APILimits.watchesOfPrincipal)
     let usageLimit = ConcurrencyLimit(most: APILimits.usageRequests, mostOfPrincipal: APILimits.usageRequestsOfPrincipal)
@@ -37,6 +38,7 @@ package final class PoolAPI: Sendable {
     let audit: AuditLog
     let passwords = PasswordDesk()
     let logins = LoginRateLimiter()
+    let codeGuesses = CodeGuessLimiter()
     let metrics: APIMetrics
     let callers: Callers
     let reads: PoolReads
@@ -84,6 +86,7 @@ package final class PoolAPI: Sendable {
         RepositoryHandlers.routes,
         RestoreHandlers.routes,
         RuleHandlers.routes,
+        SecondFactorHandlers.routes,
         ServerHandlers.routes,
         SessionHandlers.routes,
         SignOnHandlers.routes,
@@ -119,6 +122,7 @@ package final class PoolAPI: Sendable {
     ///   - backups: opens and lists backup targets; nil if this agent has none.
     ///   - pages: the files of the web UI; nil if the program was built without them.
     ///   - rehearsals: plays faults on a copy of the pool; nil if this agent has no simulator.
+    ///   - forwarding: passes the uploads of browsers on to other servers; nil redirects them too.
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
@@ -127,7 +131,7 @@ package final class PoolAPI: Sendable {
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), alerts: (any AlertPort)? = nil,
         backups: (any BackupPort)? = nil,
         pages: (any PageSource)? = nil,
-        rehearsals: (any RehearsalPlayer)? = nil
+        rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil
     ) {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
@@ -145,6 +149,7 @@ package final class PoolAPI: Sendable {
         self.backups = backups
         self.pages = pages
         self.rehearsals = rehearsals
+        self.forwarding = forwarding
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)

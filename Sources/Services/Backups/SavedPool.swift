@@ -27,6 +27,12 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var parallelism: Int
     }
 
+    package struct SecondFactor: Codable, Hashable, Sendable {
+        package var secret: [UInt8]
+        /// SHA-256 of each unused recovery code.
+        package var recoveryCodes: [[UInt8]]
+    }
+
     package struct Account: Codable, Hashable, Sendable {
         package var name: String
         package var role: String
@@ -39,6 +45,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var issuer: String?
         package var subject: String?
         package var keys: [String]?
+        package var secondFactor: SecondFactor?
     }
 
     /// An ISO file, or a disk of a template.
@@ -120,7 +127,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
                 expiresAt: account.expiresAt?.milliseconds, groups: account.groups.compactMap(name),
                 password: account.password.map {
                     Password(salt: $0.salt, hash: $0.hash, costLog2: $0.costLog2, blockSize: $0.blockSize, parallelism: $0.parallelism)
-                }, issuer: account.externalIdentity?.issuer, subject: account.externalIdentity?.subject, keys: account.keys)
+                }, issuer: account.externalIdentity?.issuer, subject: account.externalIdentity?.subject, keys: account.keys,
+                secondFactor: account.secondFactor.map { SecondFactor(secret: $0.secret, recoveryCodes: $0.recoveryCodes.map(\.bytes)) })
         }
         networks = state.networks.map { network in
             var (saved, settings) = (CreateNetworkRequest(name: network.name.text, kind: network.kind.word), NetworkSettingsRequest())

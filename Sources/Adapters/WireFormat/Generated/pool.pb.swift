@@ -838,6 +838,15 @@ nonisolated struct WireChangeSettings: Sendable {
   /// Clears the value of `availability`. Subsequent reads from it will return its default value.
   mutating func clearAvailability() {self._availability = nil}
 
+  var requiresSecondFactor: Bool {
+    get {_requiresSecondFactor ?? false}
+    set {_requiresSecondFactor = newValue}
+  }
+  /// Returns true if `requiresSecondFactor` has been explicitly set.
+  var hasRequiresSecondFactor: Bool {self._requiresSecondFactor != nil}
+  /// Clears the value of `requiresSecondFactor`. Subsequent reads from it will return its default value.
+  mutating func clearRequiresSecondFactor() {self._requiresSecondFactor = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -848,6 +857,7 @@ nonisolated struct WireChangeSettings: Sendable {
   fileprivate var _voterReplacementNanoseconds: Int64? = nil
   fileprivate var _voters: WirePreferredServers? = nil
   fileprivate var _availability: WireAvailabilityChange? = nil
+  fileprivate var _requiresSecondFactor: Bool? = nil
 }
 
 nonisolated struct WireHello: Sendable {
@@ -1555,7 +1565,34 @@ nonisolated struct WireChangeMachine: @unchecked Sendable {
   /// Clears the value of `protection`. Subsequent reads from it will return its default value.
   mutating func clearProtection() {_uniqueStorage()._protection = nil}
 
+  var nextStart: OneOf_NextStart? {
+    get {return _storage._nextStart}
+    set {_uniqueStorage()._nextStart = newValue}
+  }
+
+  var savedConfiguration: WireChangeConfiguration {
+    get {
+      if case .savedConfiguration(let v)? = _storage._nextStart {return v}
+      return WireChangeConfiguration()
+    }
+    set {_uniqueStorage()._nextStart = .savedConfiguration(newValue)}
+  }
+
+  var discardsSaved: Bool {
+    get {
+      if case .discardsSaved(let v)? = _storage._nextStart {return v}
+      return false
+    }
+    set {_uniqueStorage()._nextStart = .discardsSaved(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_NextStart: Equatable, Sendable {
+    case savedConfiguration(WireChangeConfiguration)
+    case discardsSaved(Bool)
+
+  }
 
   init() {}
 
@@ -2640,6 +2677,38 @@ nonisolated struct WireAccountRequest: Sendable {
     set {request = .keys(newValue)}
   }
 
+  var secondFactor: WireSecondFactor {
+    get {
+      if case .secondFactor(let v)? = request {return v}
+      return WireSecondFactor()
+    }
+    set {request = .secondFactor(newValue)}
+  }
+
+  var usedStep: Int64 {
+    get {
+      if case .usedStep(let v)? = request {return v}
+      return 0
+    }
+    set {request = .usedStep(newValue)}
+  }
+
+  var usedRecoveryCode: Data {
+    get {
+      if case .usedRecoveryCode(let v)? = request {return v}
+      return Data()
+    }
+    set {request = .usedRecoveryCode(newValue)}
+  }
+
+  var removeSecondFactor: Bool {
+    get {
+      if case .removeSecondFactor(let v)? = request {return v}
+      return false
+    }
+    set {request = .removeSecondFactor(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -2659,8 +2728,28 @@ nonisolated struct WireAccountRequest: Sendable {
     case externalIdentity(WireExternalIdentity)
     case removeExternalIdentity(Bool)
     case keys(WireListChange)
+    case secondFactor(WireSecondFactor)
+    case usedStep(Int64)
+    case usedRecoveryCode(Data)
+    case removeSecondFactor(Bool)
 
   }
+
+  init() {}
+}
+
+nonisolated struct WireSecondFactor: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var secret: Data = Data()
+
+  var recoveryCodes: [Data] = []
+
+  var usedSteps: [Int64] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 }
@@ -8376,11 +8465,54 @@ nonisolated struct WireMachineState: @unchecked Sendable {
     set {_uniqueStorage()._portsChangedAt = newValue}
   }
 
+  var nextStart: WireNextStart {
+    get {_storage._nextStart ?? WireNextStart()}
+    set {_uniqueStorage()._nextStart = newValue}
+  }
+  /// Returns true if `nextStart` has been explicitly set.
+  var hasNextStart: Bool {_storage._nextStart != nil}
+  /// Clears the value of `nextStart`. Subsequent reads from it will return its default value.
+  mutating func clearNextStart() {_uniqueStorage()._nextStart = nil}
+
+  var bootedAtMilliseconds: Int64 {
+    get {_storage._bootedAtMilliseconds ?? 0}
+    set {_uniqueStorage()._bootedAtMilliseconds = newValue}
+  }
+  /// Returns true if `bootedAtMilliseconds` has been explicitly set.
+  var hasBootedAtMilliseconds: Bool {_storage._bootedAtMilliseconds != nil}
+  /// Clears the value of `bootedAtMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearBootedAtMilliseconds() {_uniqueStorage()._bootedAtMilliseconds = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireNextStart: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var configuration: String = String()
+
+  var requirements: WireRequirements {
+    get {_requirements ?? WireRequirements()}
+    set {_requirements = newValue}
+  }
+  /// Returns true if `requirements` has been explicitly set.
+  var hasRequirements: Bool {self._requirements != nil}
+  /// Clears the value of `requirements`. Subsequent reads from it will return its default value.
+  mutating func clearRequirements() {self._requirements = nil}
+
+  var epoch: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _requirements: WireRequirements? = nil
 }
 
 nonisolated struct WireTokenState: Sendable {
@@ -8577,6 +8709,15 @@ nonisolated struct WireAccountState: @unchecked Sendable {
     get {_storage._keys}
     set {_uniqueStorage()._keys = newValue}
   }
+
+  var secondFactor: WireSecondFactor {
+    get {_storage._secondFactor ?? WireSecondFactor()}
+    set {_uniqueStorage()._secondFactor = newValue}
+  }
+  /// Returns true if `secondFactor` has been explicitly set.
+  var hasSecondFactor: Bool {_storage._secondFactor != nil}
+  /// Clears the value of `secondFactor`. Subsequent reads from it will return its default value.
+  mutating func clearSecondFactor() {_uniqueStorage()._secondFactor = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -10250,6 +10391,11 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   var hasAvailability: Bool {_storage._availability != nil}
   /// Clears the value of `availability`. Subsequent reads from it will return its default value.
   mutating func clearAvailability() {_uniqueStorage()._availability = nil}
+
+  var requiresSecondFactor: Bool {
+    get {_storage._requiresSecondFactor}
+    set {_uniqueStorage()._requiresSecondFactor = newValue}
+  }
 
   var allowedDiskPaths: [String] {
     get {_storage._allowedDiskPaths}
@@ -12175,7 +12321,7 @@ nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12192,6 +12338,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 91: try { try decoder.decodeRepeatedStringField(value: &self.disallowedDiskPaths) }()
       case 100: try { try decoder.decodeSingularMessageField(value: &self._availability) }()
       case 135: try { try decoder.decodeSingularMessageField(value: &self._capacity) }()
+      case 300: try { try decoder.decodeSingularBoolField(value: &self._requiresSecondFactor) }()
       default: break
       }
     }
@@ -12229,6 +12376,9 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._capacity {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
     } }()
+    try { if let v = self._requiresSecondFactor {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 300)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -12242,6 +12392,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.disallowedDiskPaths != rhs.disallowedDiskPaths {return false}
     if lhs._voters != rhs._voters {return false}
     if lhs._availability != rhs._availability {return false}
+    if lhs._requiresSecondFactor != rhs._requiresSecondFactor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13219,7 +13370,7 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0")
 
   fileprivate class _StorageClass {
     var _name: String? = nil
@@ -13234,6 +13385,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     var _startDelaySeconds: Int64? = nil
     var _configuration: WireChangeConfiguration? = nil
     var _protection: String? = nil
+    var _nextStart: WireChangeMachine.OneOf_NextStart?
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -13256,6 +13408,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       _startDelaySeconds = source._startDelaySeconds
       _configuration = source._configuration
       _protection = source._protection
+      _nextStart = source._nextStart
     }
   }
 
@@ -13286,6 +13439,27 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         case 50: try { try decoder.decodeSingularInt64Field(value: &_storage._startDelaySeconds) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._configuration) }()
         case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
+        case 300: try {
+          var v: WireChangeConfiguration?
+          var hadOneofValue = false
+          if let current = _storage._nextStart {
+            hadOneofValue = true
+            if case .savedConfiguration(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._nextStart = .savedConfiguration(v)
+          }
+        }()
+        case 301: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._nextStart != nil {try decoder.handleConflictingOneOf()}
+            _storage._nextStart = .discardsSaved(v)
+          }
+        }()
         default: break
         }
       }
@@ -13334,6 +13508,17 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._protection {
         try visitor.visitSingularStringField(value: v, fieldNumber: 100)
       } }()
+      switch _storage._nextStart {
+      case .savedConfiguration?: try {
+        guard case .savedConfiguration(let v)? = _storage._nextStart else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+      }()
+      case .discardsSaved?: try {
+        guard case .discardsSaved(let v)? = _storage._nextStart else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 301)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -13355,6 +13540,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._startDelaySeconds != rhs_storage._startDelaySeconds {return false}
         if _storage._configuration != rhs_storage._configuration {return false}
         if _storage._protection != rhs_storage._protection {return false}
+        if _storage._nextStart != rhs_storage._nextStart {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -15017,7 +15203,7 @@ nonisolated extension WireRuleRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AccountRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}account\0\u{1}revoke\0\u{1}secret\0\u{3}add_token\0\u{3}remove_token\0\u{1}password\0\u{3}remove_password\0\u{1}lock\0\u{1}role\0\u{1}groups\0\u{3}lifetime_milliseconds\0\u{3}remove_expiry\0\u{3}external_identity\0\u{3}remove_external_identity\0\u{1}keys\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}account\0\u{1}revoke\0\u{1}secret\0\u{3}add_token\0\u{3}remove_token\0\u{1}password\0\u{3}remove_password\0\u{1}lock\0\u{1}role\0\u{1}groups\0\u{3}lifetime_milliseconds\0\u{3}remove_expiry\0\u{3}external_identity\0\u{3}remove_external_identity\0\u{1}keys\0\u{3}second_factor\0\u{3}used_step\0\u{3}used_recovery_code\0\u{3}remove_second_factor\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15168,6 +15354,43 @@ nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._
           self.request = .keys(v)
         }
       }()
+      case 16: try {
+        var v: WireSecondFactor?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .secondFactor(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .secondFactor(v)
+        }
+      }()
+      case 17: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .usedStep(v)
+        }
+      }()
+      case 18: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .usedRecoveryCode(v)
+        }
+      }()
+      case 19: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .removeSecondFactor(v)
+        }
+      }()
       default: break
       }
     }
@@ -15238,6 +15461,22 @@ nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._
       guard case .keys(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
+    case .secondFactor?: try {
+      guard case .secondFactor(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    }()
+    case .usedStep?: try {
+      guard case .usedStep(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 17)
+    }()
+    case .usedRecoveryCode?: try {
+      guard case .usedRecoveryCode(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 18)
+    }()
+    case .removeSecondFactor?: try {
+      guard case .removeSecondFactor(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 19)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -15246,6 +15485,46 @@ nonisolated extension WireAccountRequest: SwiftProtobuf.Message, SwiftProtobuf._
   static func ==(lhs: WireAccountRequest, rhs: WireAccountRequest) -> Bool {
     if lhs.account != rhs.account {return false}
     if lhs.request != rhs.request {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSecondFactor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SecondFactor"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}secret\0\u{3}recovery_codes\0\u{3}used_steps\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.secret) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.recoveryCodes) }()
+      case 3: try { try decoder.decodeRepeatedInt64Field(value: &self.usedSteps) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.secret.isEmpty {
+      try visitor.visitSingularBytesField(value: self.secret, fieldNumber: 1)
+    }
+    if !self.recoveryCodes.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.recoveryCodes, fieldNumber: 2)
+    }
+    if !self.usedSteps.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.usedSteps, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSecondFactor, rhs: WireSecondFactor) -> Bool {
+    if lhs.secret != rhs.secret {return false}
+    if lhs.recoveryCodes != rhs.recoveryCodes {return false}
+    if lhs.usedSteps != rhs.usedSteps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25469,7 +25748,7 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -25490,6 +25769,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _group: UInt64? = nil
     var _ports: [WirePortObservation] = []
     var _portsChangedAt: UInt64 = 0
+    var _nextStart: WireNextStart? = nil
+    var _bootedAtMilliseconds: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25518,6 +25799,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _group = source._group
       _ports = source._ports
       _portsChangedAt = source._portsChangedAt
+      _nextStart = source._nextStart
+      _bootedAtMilliseconds = source._bootedAtMilliseconds
     }
   }
 
@@ -25554,6 +25837,8 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 135: try { try decoder.decodeSingularInt64Field(value: &_storage._migratedAtMilliseconds) }()
         case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._ports) }()
         case 281: try { try decoder.decodeSingularUInt64Field(value: &_storage._portsChangedAt) }()
+        case 300: try { try decoder.decodeSingularMessageField(value: &_storage._nextStart) }()
+        case 301: try { try decoder.decodeSingularInt64Field(value: &_storage._bootedAtMilliseconds) }()
         default: break
         }
       }
@@ -25620,6 +25905,12 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._portsChangedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._portsChangedAt, fieldNumber: 281)
       }
+      try { if let v = _storage._nextStart {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+      } }()
+      try { if let v = _storage._bootedAtMilliseconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 301)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -25647,10 +25938,56 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._group != rhs_storage._group {return false}
         if _storage._ports != rhs_storage._ports {return false}
         if _storage._portsChangedAt != rhs_storage._portsChangedAt {return false}
+        if _storage._nextStart != rhs_storage._nextStart {return false}
+        if _storage._bootedAtMilliseconds != rhs_storage._bootedAtMilliseconds {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NextStart"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configuration\0\u{1}requirements\0\u{1}epoch\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._requirements) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.configuration.isEmpty {
+      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 1)
+    }
+    try { if let v = self._requirements {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNextStart, rhs: WireNextStart) -> Bool {
+    if lhs.configuration != rhs.configuration {return false}
+    if lhs._requirements != rhs._requirements {return false}
+    if lhs.epoch != rhs.epoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25860,7 +26197,7 @@ nonisolated extension WireAccountTokenState: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AccountState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}role\0\u{3}sees_only_groups\0\u{3}is_locked\0\u{1}expiry\0\u{1}password\0\u{3}certificate_key\0\u{1}tokens\0\u{1}groups\0\u{3}external_identity\0\u{3}changed_at\0\u{2}L\u{4}keys\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}role\0\u{3}sees_only_groups\0\u{3}is_locked\0\u{1}expiry\0\u{1}password\0\u{3}certificate_key\0\u{1}tokens\0\u{1}groups\0\u{3}external_identity\0\u{3}changed_at\0\u{2}L\u{4}keys\0\u{4}\u{14}second_factor\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -25876,6 +26213,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _externalIdentity: WireExternalIdentity? = nil
     var _changedAt: UInt64 = 0
     var _keys: [String] = []
+    var _secondFactor: WireSecondFactor? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25899,6 +26237,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _externalIdentity = source._externalIdentity
       _changedAt = source._changedAt
       _keys = source._keys
+      _secondFactor = source._secondFactor
     }
   }
 
@@ -25930,6 +26269,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._externalIdentity) }()
         case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
         case 280: try { try decoder.decodeRepeatedStringField(value: &_storage._keys) }()
+        case 300: try { try decoder.decodeSingularMessageField(value: &_storage._secondFactor) }()
         default: break
         }
       }
@@ -25981,6 +26321,9 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._keys.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._keys, fieldNumber: 280)
       }
+      try { if let v = _storage._secondFactor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -26003,6 +26346,7 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._externalIdentity != rhs_storage._externalIdentity {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
         if _storage._keys != rhs_storage._keys {return false}
+        if _storage._secondFactor != rhs_storage._secondFactor {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -28435,7 +28779,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -28474,6 +28818,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _accounts: [WireAccountState] = []
     var _groups: [WireGroupState] = []
     var _availability: WireAvailability? = nil
+    var _requiresSecondFactor: Bool = false
     var _allowedDiskPaths: [String] = []
     var _storage: WireStorageState? = nil
     var _lastAddress: UInt64 = 0
@@ -28528,6 +28873,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _accounts = source._accounts
       _groups = source._groups
       _availability = source._availability
+      _requiresSecondFactor = source._requiresSecondFactor
       _allowedDiskPaths = source._allowedDiskPaths
       _storage = source._storage
       _lastAddress = source._lastAddress
@@ -28598,6 +28944,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 235: try { try decoder.decodeRepeatedMessageField(value: &_storage._restoreJobs) }()
         case 236: try { try decoder.decodeRepeatedMessageField(value: &_storage._restoreTests) }()
         case 280: try { try decoder.decodeSingularMessageField(value: &_storage._networks) }()
+        case 300: try { try decoder.decodeSingularBoolField(value: &_storage._requiresSecondFactor) }()
         default: break
         }
       }
@@ -28742,6 +29089,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._networks {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
       } }()
+      if _storage._requiresSecondFactor != false {
+        try visitor.visitSingularBoolField(value: _storage._requiresSecondFactor, fieldNumber: 300)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -28787,6 +29137,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._accounts != rhs_storage._accounts {return false}
         if _storage._groups != rhs_storage._groups {return false}
         if _storage._availability != rhs_storage._availability {return false}
+        if _storage._requiresSecondFactor != rhs_storage._requiresSecondFactor {return false}
         if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}
         if _storage._storage != rhs_storage._storage {return false}
         if _storage._lastAddress != rhs_storage._lastAddress {return false}

@@ -58,6 +58,7 @@ extension AccountTable {
         case .setGroups(let added, let removed): try setGroups(adding: added, removing: removed, of: account, &context)
         case .setExpiry(let lifetime): try setExpiry(lifetime, of: account, &context)
         case .setExternalIdentity(let identity): try setExternalIdentity(identity, of: account, &context)
+        case .secondFactor(let request): try SecondFactorCommands.carryOut(request, on: account, &self, &context)
         case .changeKeys(let keys):
             var changed = account
             changed.keys = keys.applied(to: account.keys)

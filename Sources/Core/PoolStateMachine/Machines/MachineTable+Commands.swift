@@ -37,7 +37,9 @@ extension MachineTable {
     /// MachineLifecycle returns each change of a machine's phase as a step. This stores the step with its tasks and events.
     mutating func commit(_ step: MachineStep, _ context: inout ApplyContext) {
         for change in step.tasks { store(change, of: step.machine, &context) }
-        store(step.machine, at: context.index)
+        var machine = step.machine
+        if case .off = machine.phase { machine.bootedAt = nil }
+        store(machine, at: context.index)
         let requester = requester(of: step, context)
         for event in step.events { context.note(step.machine, event.kind, event.message, for: requester) }
     }

@@ -6,12 +6,15 @@ import PoolModel
 extension MachineTable {
     mutating func observe(
         _ id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch,
-        _ observation: MachineObservation, _ servers: ServerTable, _ context: inout ApplyContext
+        _ observation: MachineObservation, _ servers: ServerTable, format: Int, _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         let server = try servers.server(serverID, in: session)
-        let machine = try existing(id)
+        var machine = try existing(id)
         guard let placement = machine.placement, placement.server == serverID, placement.epoch == epoch else {
             throw Refused(.staleObservation, .outdatedMachineReport(server: server.name, vm: machine.name))
+        }
+        if placement.isBooting, observation == .running || observation == .paused, format >= NextStart.format {
+            machine.bootedAt = context.time
         }
         commit(step(of: machine, after: observation, servers), &context)
         return .none

@@ -39,6 +39,8 @@ package struct MachineTable: Sendable {
     private(set) var nextNumber: UInt64 = 1
     /// The counter of the MAC address that the pool gave out last (`AddressCounter`).
     var lastAddress: UInt64 = 0
+    /// The machines with a saved change that the present entry has stored. Empty between two entries (`NextStartKeeper`).
+    var touchedWithNextStart: Set<VirtualMachineID> = []
 
     /// The parts of the pool's limits that the machines of one tenant use.
     struct Usage: Equatable {
@@ -107,6 +109,7 @@ package struct MachineTable: Sendable {
         guard let former = machines.updateValue(StoredMachine(machine), forKey: machine.id)?.machine else {
             preconditionFailure("virtual machine \(machine.id) does not exist")
         }
+        if machine.nextStart != nil { touchedWithNextStart.insert(machine.id) }
         configurationBytes += machine.textBytes - former.textBytes
         if former.owner != machine.owner || former.group != machine.group {
             account(for: former, -1)

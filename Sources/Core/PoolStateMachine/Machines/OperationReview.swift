@@ -170,6 +170,11 @@ struct OperationReview {
         try state.checkQuota(of: machine, needing: new, insteadOf: machine.reserved)
         if !isForced { try checkLoss(of: machine, to: new.memory) }
         try checkMaximum(machine, new)
+        try checkRoom(for: machine, needing: new)
+    }
+
+    /// Refuses a new size for which the machine's server has no room.
+    func checkRoom(for machine: VirtualMachine, needing new: MachineRequirements) throws(Refused) {
         guard let placement = machine.placement, let server = state.servers[placement.server], let facts = server.facts else { return }
         var reserved = state.reservations(on: server.id)
         reserved.remove(machine.reserved)

@@ -92,7 +92,7 @@ enum Authorisation {
     private static func right(for command: PoolCommand, by account: Account?) -> Right? {
         switch command {
         case .account(let reference, .replaceToken), .account(let reference, .addToken), .account(let reference, .removeToken),
-            .account(let reference, .setPassword), .account(let reference, .changeKeys):
+            .account(let reference, .setPassword), .account(let reference, .changeKeys), .account(let reference, .secondFactor):
             account.map { reference == .numbered($0.id) || reference == .named($0.name) } ?? false ? .itself : .administer
         case .machine(_, .snapshot(.advance)): nil
         case .volume(_, .adoptFile): .administer

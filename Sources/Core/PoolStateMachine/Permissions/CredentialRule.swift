@@ -17,6 +17,9 @@ enum CredentialRule {
                 throw Refused(.notAllowed, .singleSignOnHasNoPassword(account: account.name))
             }
             lifetime = nil
+        // The server that got the request has compared the password of the account's owner.
+        case .account(let target, .secondFactor) where target == .numbered(account.id) || target == .named(account.name): return
+        case .account(_, .secondFactor): lifetime = nil
         case .createAccount(let new): lifetime = new.lifetimeMilliseconds
         case .account(_, .setExpiry(let new)): lifetime = new
         // A server that joins stays in the pool.

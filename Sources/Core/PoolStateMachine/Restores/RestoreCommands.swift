@@ -203,7 +203,7 @@ extension PoolCommand {
     /// A new account refuses none of these.
     fileprivate func isDetail(ofAccount name: String) -> Bool {
         switch self {
-        case .account(.named(name), .setLocked(true)): true
+        case .account(.named(name), .setLocked(true)), .account(.named(name), .secondFactor(.set)): true
         case .account(.named(name), .changeKeys(let keys)): keys.clears && CloudInit.fault(ofKeys: keys.added) == nil
         default: false
         }

@@ -17,6 +17,7 @@ struct SettingsReview {
         if let wanted = change.availability { settings.availability = try AvailabilityReview(state).approve(wanted) }
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
         settings.capacity = settings.capacity.changed(by: change.capacity)
+        settings.requiresSecondFactor = change.requiresSecondFactor ?? settings.requiresSecondFactor
         settings.voterLimit = change.voterLimit ?? settings.voterLimit
         settings.voterReplacement = change.voterReplacement ?? settings.voterReplacement
         settings.allowedDiskPaths = Self.paths(
@@ -108,6 +109,9 @@ struct SettingsReview {
         }
         if state.settings.overcommitRatio != former.overcommitRatio {
             changes.append(.overcommitRatioChanged(former: former.overcommitRatio, ratio: state.settings.overcommitRatio))
+        }
+        if state.settings.requiresSecondFactor != former.requiresSecondFactor {
+            changes.append(.secondFactorRequirementChanged(on: state.settings.requiresSecondFactor))
         }
         let capacity = state.settings.capacity
         if capacity.admission != former.capacity.admission { changes.append(.admissionChanged(admission: capacity.admission.rawValue)) }

@@ -176,7 +176,8 @@ struct AgentProcess {
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
-            alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess())
+            alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess(),
+            forwarding: MemberForwarder(pool: configuration.pool))
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let restoreTests = RestoreTester(

@@ -8,6 +8,8 @@ package struct AccountDocument: PageElement {
     package var groups: [String]
     package var expiresAt: APITime?
     package var hasPassword: Bool
+    package var hasSecondFactor: Bool?
+    package var recoveryCodeCount: Int?
     package var hasCertificate: Bool
     package var tokenCount: Int
     package var isYours: Bool
@@ -24,6 +26,8 @@ package struct AccountDocument: PageElement {
             Field("groups", .groupName, "The names of the account's groups, sorted."),
             Field("expiresAt", "The end of the account. Absent if the account does not expire."),
             Field("hasPassword", "Whether somebody can log in to the account with a password."),
+            Field("hasSecondFactor", "Whether a login with the password needs a code too."),
+            Field("recoveryCodeCount", "The number of its unused recovery codes. Absent without a second factor."),
             Field("hasCertificate", "Whether the account has a client certificate."),
             Field("tokenCount", "The number of its tokens, with those of sessions."),
             Field("isYours", "Whether this is the caller's own account."),

@@ -1,15 +1,20 @@
 package struct BeginSessionRequest: APIObject {
     package var name: String
     package var password: String
+    package var code: String?
+    package var secret: String?
 
     package static let schema = SchemaNotes(
         "BeginSession", "A login.",
         [
             Field("name", .accountName, "The account's name."),
             Field("password", .password, "The account's password."),
+            Field("code", .factorCode, "A code of the account's second factor, or a recovery code. With `secret`, a code of that secret."),
+            Field("secret", .factorSecret, "Sets up a second factor for an account that has none: 16 to 64 random bytes in base32."),
         ])
 
-    package init(name: String, password: String) {
+    package init(name: String, password: String, code: String? = nil, secret: String? = nil) {
+        (self.code, self.secret) = (code, secret)
         self.name = name
         self.password = password
     }
@@ -20,6 +25,7 @@ package struct LoginDocument: APIObject {
     package var role: String
     package var token: String
     package var expiresAt: APITime
+    package var recoveryCodes: [String]?
 
     package static let schema = SchemaNotes(
         "Login", "A session that has begun. Only this answer has its token.",
@@ -28,6 +34,7 @@ package struct LoginDocument: APIObject {
             Field("role", .operatorRole, "The account's role."),
             Field("token", .secret, "The bearer token of the session. It is a secret."),
             Field("expiresAt", "The end of the session."),
+            Field("recoveryCodes", "The recovery codes of a second factor that this login has set up. They are secrets."),
         ])
 
     package init(account: String, role: String, token: String, expiresAt: APITime) {

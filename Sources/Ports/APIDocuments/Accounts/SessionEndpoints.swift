@@ -5,7 +5,8 @@ extension API {
             """
             No credential is needed. The token of the answer is valid for 12 hours, or until `DELETE /v1/sessions/current`. A wrong \
             password and an unknown name get the same answer. After \(APILimits.guessesOfAddress) wrong passwords, an address has to wait \
-            \(APILimits.guessPauseOfAddress.components.seconds) seconds for each further attempt.
+            \(APILimits.guessPauseOfAddress.components.seconds) seconds for each further attempt. If the password is right, the `code` of a \
+            problem says what else is needed: `second-factor-needed` asks for `code`, and `second-factor-setup-needed` for `secret` too.
             """,
             kind: .other, access: .everyone, bodyBytes: APILimits.loginBodyBytes, status: 201,
             problems: [.unauthenticated, .outcomeUnknown])

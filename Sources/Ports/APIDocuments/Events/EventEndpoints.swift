@@ -22,6 +22,12 @@ extension API {
                     "principal", .eventPrincipal,
                     "only events from this originator: operator/admin, or server/ for a whole kind, or admin for any kind"),
                 APIParameter("kind", .eventKinds, "only these kinds, separated by commas: vm-placed,vm-stopping"),
+                APIParameter(
+                    "text", .searchText,
+                    """
+                    only events that have all these words in their message, target, principal or reason, in upper or lower case; at most \
+                    \(APILimits.searchBytes) bytes
+                    """),
                 APIParameter("from", .time, "only from this time on (RFC 3339)"),
                 APIParameter("to", .time, "only before this time (RFC 3339); not for a stream"),
             ], media: "text/event-stream", problems: [.gone])

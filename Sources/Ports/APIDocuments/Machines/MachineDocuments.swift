@@ -11,6 +11,12 @@ package struct MachineDocument: PageElement {
     package var epoch: UInt64
     package var requirements: RequirementsDocument
     package var preferredServers: [String]
+    package var description: String?
+    package var bootedAt: APITime?
+    package var bootOrder: String?
+    package var hasNextStart: Bool?
+    package var nextStart: NextStartDocument?
+    package var tags: [String: String]?
     package var tagCount: Int
     package var rules: [String]?
     package var task: UInt64?
@@ -61,6 +67,12 @@ package struct MachineDocument: PageElement {
             Field("epoch", "The number of the machine's latest placement."),
             Field("requirements", "The resources that the machine needs."),
             Field("preferredServers", "The names of the preferred servers; an empty list means all servers of the pool."),
+            Field("description", "A text for people; absent if there is none. Only in the answer about a single machine."),
+            Field("bootedAt", "The time at which its guest began to run. A migration and a suspend keep it. Absent while it is off."),
+            Field("bootOrder", "The letters of the boot devices, if the vm.cfg names them. Only in the answer about a single machine."),
+            Field("hasNextStart", "True while a change is saved for its next start; absent otherwise."),
+            Field("nextStart", "The values after the saved change. Only in the answer about a single machine."),
+            Field("tags", "Its first 16 tags by key, with the first 64 characters of each value. Absent if it has none, or more than 256."),
             Field("tagCount", "The number of its tags."),
             Field(
                 "rules", "The names of the rules that apply to the machine, by name or by tag. Only in the answer about a single machine."),

@@ -11,6 +11,10 @@ package struct CreateMachineRequest: APIObject {
     package var group: String?
     package var memoryMiB: Int?
     package var virtualCPUs: Int?
+    package var maximumMemoryMiB: Int?
+    package var maximumVirtualCPUs: Int?
+    package var bootOrder: String?
+    package var description: String?
     package var firmware: String?
     package var os: String?
     package var template: String?
@@ -28,7 +32,8 @@ package struct CreateMachineRequest: APIObject {
         "CreateMachine",
         """
         A new virtual machine. With `configuration` it needs nothing else. Without it, the server writes the vm.cfg: send `name`, and \
-        `memoryMiB` or `template`. The size, the template, the repository, the disks and the networks are only for this form.
+        `memoryMiB` or `template`. The size and its limits, the template, the repository, the disks and the networks are only \
+        for this form.
         """,
         [
             Field("configuration", .configuration, "The vm.cfg text, at most 64 KiB."),
@@ -47,6 +52,20 @@ package struct CreateMachineRequest: APIObject {
             Field("group", .groupName, "The name of the group that shares the machine (default: the only group of the caller)."),
             Field("memoryMiB", .memory, "The memory; from the template if absent."),
             Field("virtualCPUs", .virtualCPUs, "The number of virtual CPUs; from the template if absent, or else 1."),
+            Field(
+                "maximumMemoryMiB", .memory,
+                """
+                The limit up to which the memory can grow while the machine runs; from the template if absent. Otherwise a pv machine gets \
+                twice its memory, and other types get no spare memory. They crash with it, unless the guest has a balloon driver.
+                """),
+            Field(
+                "maximumVirtualCPUs", .virtualCPUs,
+                """
+                The limit up to which the virtual CPUs can grow while the machine runs; from the template if absent. Otherwise a Linux \
+                guest gets twice its number, at least 4 and at most 32.
+                """),
+            Field("bootOrder", .bootOrder, "The letters of the boot devices in order: `c` disk, `d` CD, `n` network."),
+            Field("description", .description, "A text for people, which is stored in the vm.cfg."),
             Field("firmware", .firmware, "The firmware of an hvm machine; from the template or the vm.cfg if absent, or else `bios`."),
             Field("os", .guestSystem, "The operating system. `windows` chooses hardware that suits Windows, and needs an hvm machine."),
             Field("template", .templateName, "The name of the template whose disks are cloned."),
@@ -120,6 +139,8 @@ package struct ChangeMachineRequest: APIObject {
     package var description: String?
     package var configuration: String?
     package var configurationVersion: String?
+    package var atNextStart: Bool?
+    package var discardNextStart: Bool?
 
     package static let schema = SchemaNotes(
         "ChangeMachine", "A change of a virtual machine. Absent values stay unchanged.",
@@ -162,6 +183,13 @@ package struct ChangeMachineRequest: APIObject {
                 The version of the configuration that the new text is based on. If the configuration has changed since, the request is \
                 refused.
                 """),
+            Field(
+                "atNextStart",
+                """
+                Saves the size, its limits, `bootOrder`, `display`, `firmware`, `os` and `configuration` for the next stop or reboot. So \
+                the machine need not be off. Saved changes add up. All other values take effect at once.
+                """),
+            Field("discardNextStart", "Drops the change that was saved before."),
         ])
 
     package init(

@@ -110,6 +110,7 @@ package struct PoolSettingsDocument: APIObject {
     package var voterReplacementSeconds: Int64
     package var highAvailability: AvailabilitySettingsDocument?
     package var allowedDiskPaths: [String]?
+    package var requireSecondFactor: Bool?
     package var changedAt: UInt64
 
     package static let schema = SchemaNotes(
@@ -126,6 +127,7 @@ package struct PoolSettingsDocument: APIObject {
             Field(
                 "allowedDiskPaths",
                 "Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none."),
+            Field("requireSecondFactor", "Whether each login with a password needs a second factor."),
             Field("changedAt", "The log index of the last change; 0 before the first."),
         ])
 
@@ -228,6 +230,7 @@ package struct ChangeSettingsRequest: APIObject {
     package var highAvailability: ChangeAvailabilityRequest?
     package var allowDiskPaths: [String]?
     package var disallowDiskPaths: [String]?
+    package var requireSecondFactor: Bool?
     package var correctTime: Bool?
 
     package static let schema = SchemaNotes(
@@ -250,6 +253,12 @@ package struct ChangeSettingsRequest: APIObject {
             Field(
                 "disallowDiskPaths", .mediumPath, count: 0...PoolLimits.allowedDiskPaths,
                 "Paths that users may no longer use for new disks."),
+            Field(
+                "requireSecondFactor",
+                """
+                Whether each login with a password needs a second factor. True ends the sessions of accounts that have only a password, \
+                except the caller's.
+                """),
             Field("correctTime", "Whether to set the pool's time back to the real time, after a wrong clock had put it ahead."),
         ])
 

@@ -74,13 +74,15 @@ extension API {
             `times` has the start of each step, in seconds since 1970. `processors` and `memory` have the used share in each step, from 0 \
             to 1, or null if nothing was measured. For a virtual machine, this is the share of its own virtual CPUs and memory. Each \
             server keeps its data for a day in steps of 15 seconds, and for a year in steps of an hour. The answering server asks the \
-            other servers: `missing` lists those that did not answer.
+            other servers: `missing` lists those that did not answer. `diskRead`, `diskWritten`, `networkReceived` and `networkSent` \
+            have the traffic of the guests in bytes per second, or null if no device was counted. Disks that QEMU serves are not \
+            counted: emulated disks, shared disks, network disks, and all formats except raw.
             """,
             kind: .other,
             query: [
                 APIParameter("server", .serverName, "only the virtual machines on this server"),
                 APIParameter("vm", .machineName, "only this virtual machine"),
-                APIParameter("from", .usagePeriod, "the length of the period until now, in seconds; default: 86400s"),
+                APIParameter("from", .usagePeriod, "the length of the period until now, from 60s to 31622400s (a year); default: 86400s"),
                 APIParameter(
                     "step", .usageStep, "the length of a step: at least 15s, or 3600s if the period is longer than a day; default: 300s"),
             ], problems: [.notFound, .notReady])

@@ -53,7 +53,8 @@ extension API {
             .get, "/v1/uploads/{id}", "How much of an upload has arrived.",
             """
             `id` is the task of the volume. A tus client sends HEAD, and gets the numbers in the header fields `Upload-Offset` and \
-            `Upload-Length`. If another server receives the file, the answer is 307 with its address. 410: the upload has failed.
+            `Upload-Length`. If another server receives the file, the answer is 307 with its address. With the cookie of a browser's \
+            session, this server passes the request on instead. 410: the upload has failed.
             """,
             kind: .other, headers: [uploadVersion], problems: [.notFound, .gone, .preconditionFailed, .notReady, .elsewhere])
     }
@@ -63,8 +64,8 @@ extension API {
             .patch, "/v1/uploads/{id}", "Sends a file, or a part of it.",
             """
             The body has the bytes of the file from `Upload-Offset` on, in any length. After an interruption, ask with HEAD how much has \
-            arrived, and continue there. If another server receives the file, the answer is 307 with its address. The task ends when the \
-            file is complete, checked and stored.
+            arrived, and continue there. If another server receives the file, the answer is 307 with its address. With the cookie of a \
+            browser's session, this server passes the bytes on instead. The task ends when the file is complete, checked and stored.
             """,
             kind: .other, headers: [uploadVersion, uploadOffset], status: 204,
             problems: [.notFound, .conflict, .gone, .preconditionFailed, .notReady, .storageUnavailable, .elsewhere])

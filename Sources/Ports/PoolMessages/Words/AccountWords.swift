@@ -149,6 +149,7 @@ enum AccountWords {
         The randomly generated token is already in use. => Repeat the command to generate another one. If you call the API directly, \
         generate the token again.
         """,
+        .recoveryCodeUsed: "Account {account} has used a recovery code. Unused codes: {count}.",
         .removeHostSettings: "=> Remove these settings, or ask an administrator to make this change.",
         .requesterAccount: "Account {account}",
         .requesterJoiner: "A joining server",
@@ -163,6 +164,16 @@ enum AccountWords {
         .scopeTooLow: """
         Your token has the scope `{scope}`, so it cannot create a credential with a higher one. => Create a token with `--scope {scope}`, \
         or log in[ with `ovm login`].{@login}
+        """,
+        .secondFactorNeeded: "This account has a second factor. => Enter the code of your authenticator app, or a recovery code.",
+        .secondFactorRemoved: "Account {account} no longer has a second factor.",
+        .secondFactorRequirementChanged: "A login with a password {on?now needs|no longer needs} a second factor.",
+        .secondFactorSet: "Account {account} has a new second factor.",
+        .secondFactorSetupNeeded: """
+        This pool requires a second factor, and this account has none yet. => Set one up while you log in[: `ovm login`].
+        """,
+        .secondFactorWrong: """
+        The code is wrong, or was used before. => Wait for the next code of your authenticator app, and check the clock of its device.
         """,
         .sessionNeedsLifetime: "A login session needs a lifetime. => Choose how long the session is valid.",
         .settingsNeedAdministrator: """

@@ -39,11 +39,16 @@ enum MachineWords {
         .cancelledBeforeDelivery: "The task was cancelled before the server received it.",
         .carriedOutLater:
             "Server {server} is unreachable. The virtual machine will be {operation:participle} as soon as the server is back. {remedy}",
+        .changeCannotBeSaved: """
+        The type, the disks and the interfaces of virtual machine {vm} cannot be changed for its next start. => Stop the machine[ (`ovm \
+        vm stop {vm}`)], then repeat the change.{@vm-stop {vm}}
+        """,
         .changeNeedsPowerOff: """
         Virtual machine {vm} is {status}, but this configuration change is possible only while the machine is powered off. => \
         {status=Suspended?Resume it[ (`ovm vm resume {vm}`)], then stop it{@vm-resume {vm}}|Stop it first}[: `ovm vm stop {vm}`].{@vm-stop \
-        {vm}}
+        {vm}} Or save the change for the next start[: add --at-next-start].
         """,
+        .changeSaved: "A change of virtual machine {vm} was saved for its next start.",
         .checkServerFirst: "=> Check the server first[: `ovm server show {server}`].{@server-show {server}}",
         .chooseAnotherBridge:
             "=> Choose another network. [`ovm server show {server}` lists those that the server has.]{@server-show {server}}",
@@ -214,6 +219,13 @@ enum MachineWords {
         .resumeThenStop: "=> Resume it[ (`ovm vm resume {vm}`)], stop it, then try again.{@vm-resume {vm}}",
         .resumeToRunAgain: "=> To run the machine again, use [`ovm vm resume {vm}`|“Resume”].{@vm-resume {vm}}",
         .runElsewhere: "=> Run the virtual machine on another server.",
+        .savedChangeApplied: "The saved change of virtual machine {vm} has taken effect.",
+        .savedChangeDiscarded: "The saved change of virtual machine {vm} was discarded.",
+        .savedChangeExists: """
+        Virtual machine {vm} has a saved change, which would replace this vm.cfg at the next start. => Save the vm.cfg for the next \
+        start too[ (`ovm vm edit {vm} --at-next-start`)], or discard the saved change first.
+        """,
+        .savedChangeNotApplied: "Virtual machine {vm} keeps its former settings, and its change stays saved. {cause}",
         .savedStateDiscarded: "The suspended virtual machine {vm} was stopped, and can no longer be resumed. {fate}",
         .savedStateLostInResume: """
         At that moment, the machine was resuming from a suspend. Its saved memory can no longer be used, so the next start will boot the \

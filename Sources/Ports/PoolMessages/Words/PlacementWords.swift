@@ -4,12 +4,13 @@ import PoolModel
 enum PlacementWords {
     static let all: [Message: String] = [
         .aboveMaximumMemory: """
-        Virtual machine {vm} cannot grow to {wanted} while it runs, because it was started with a maximum of {limit} (`maxmem`). => Stop \
-        the machine[ (`ovm vm stop {vm}`)], then repeat the change.{@vm-stop {vm}}
+        Virtual machine {vm} cannot grow to {wanted} while it runs, because it was started with a maximum of {limit} (`maxmem`). => Save \
+        the change for the next start[ (add --at-next-start)], or stop the machine[ (`ovm vm stop {vm}`)] and repeat it.{@vm-stop {vm}}
         """,
         .aboveMaximumProcessors: """
         Virtual machine {vm} cannot grow to {wanted} virtual CPUs while it runs, because it was started with a maximum of {limit} \
-        (`maxvcpus`). => Stop the machine[ (`ovm vm stop {vm}`)], then repeat the change.{@vm-stop {vm}}
+        (`maxvcpus`). => Save the change for the next start[ (add --at-next-start)], or stop the machine[ (`ovm vm stop {vm}`)] and \
+        repeat it.{@vm-stop {vm}}
         """,
         .addCompatibleServer: """
         => Add a server that has compatible CPUs. Or discard the machine's saved memory with a forced stop[ (`ovm vm stop {vm} --force`)], \

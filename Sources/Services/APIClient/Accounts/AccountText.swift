@@ -78,7 +78,7 @@ package enum AccountText {
 
     private static func credentials(of account: AccountDocument) -> String {
         var all: [String] = []
-        if account.hasPassword { all.append("password") }
+        if account.hasPassword { all.append(account.hasSecondFactor == true ? "password with second factor" : "password") }
         if account.tokenCount > 0 { all.append(QuantityText.count(account.tokenCount, "token")) }
         if account.hasCertificate { all.append("certificate") }
         if let subject = account.ssoSubject { all.append("identity provider (\(subject))") }

@@ -90,6 +90,12 @@ package actor FailoverClient {
         }
     }
 
+    /// Sends a request once to the first server, and returns its answer whatever the status is. Nil if no whole answer arrives.
+    package func sendOnce(_ request: ClientRequest) async -> ClientResponse? {
+        guard let address = servers.addresses.first else { return nil }
+        do { return try await attempt(request, at: address) } catch { return nil }
+    }
+
     /// Sends a request on its own connection. The caller reads the answer in pieces.
     func open(_ request: ClientRequest) async throws(ClientError) -> (HTTPResponseHead, HTTPConnection) {
         var attempts = Attempts(request, timeout: limits.timeout)

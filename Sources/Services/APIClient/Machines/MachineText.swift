@@ -48,6 +48,8 @@ package enum MachineText {
             list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
         }
         list.add("wanted", machine.intent)
+        list.add("booted", machine.bootedAt.map(QuantityText.time))
+        list.add("at next start", savedChange(of: machine))
         list.add("owner", machine.owner)
         list.add("group", machine.group)
         list.add("server", machine.server)
@@ -98,7 +100,13 @@ package enum MachineText {
 
     /// Returns one line with the new values after a change.
     package static func changes(by request: ChangeMachineRequest, of machine: MachineDocument) -> String {
-        var changes: [String] = []
+        var (request, changes) = (request, [String]())
+        if request.discardNextStart == true { changes.append("saved change discarded") }
+        if request.atNextStart == true, let saved = savedChange(of: machine) {
+            changes.append("saved for its next stop or reboot (\(saved))")
+            (request.memoryMiB, request.virtualCPUs, request.maximumMemoryMiB, request.maximumVirtualCPUs) = (nil, nil, nil, nil)
+            (request.bootOrder, request.display, request.firmware, request.os) = (nil, nil, nil, nil)
+        }
         if request.memoryMiB != nil { changes.append("memory \(QuantityText.memory(mebibytes: machine.requirements.memoryMiB))") }
         if request.virtualCPUs != nil { changes.append("virtual CPUs \(machine.requirements.virtualCPUs)") }
         changes += configurationChanges(by: request, of: machine)
@@ -111,6 +119,24 @@ package enum MachineText {
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
         let task = machine.task.map { " (task \($0) has not finished)" } ?? ""
         return TextTable.printable("\(machine.name): \(changes.joined(separator: ", "))\(task)") + "\n"
+    }
+
+    /// The differences between a machine and its saved change. Nil if it has none.
+    private static func savedChange(of machine: MachineDocument) -> String? {
+        guard let later = machine.nextStart else { return nil }
+        var changes: [String] = []
+        let needs = machine.requirements
+        if later.memoryMiB != needs.memoryMiB { changes.append("memory \(QuantityText.memory(mebibytes: later.memoryMiB))") }
+        if later.maximumMemoryMiB != needs.maximumMemoryMiB {
+            changes.append("maximum memory \(QuantityText.memory(mebibytes: later.maximumMemoryMiB))")
+        }
+        if later.virtualCPUs != needs.virtualCPUs { changes.append("virtual CPUs \(later.virtualCPUs)") }
+        if later.maximumVirtualCPUs != needs.maximumVirtualCPUs { changes.append("maximum virtual CPUs \(later.maximumVirtualCPUs)") }
+        if let order = later.bootOrder, order != machine.bootOrder { changes.append("boots from \(bootDevices(order))") }
+        if let firmware = later.firmware, firmware != machine.firmware { changes.append("firmware \(firmware)") }
+        if let system = later.os, system != machine.os { changes.append("operating system \(system)") }
+        if later.asksForDisplay != machine.asksForDisplay { changes.append("VNC \(later.asksForDisplay ? "on" : "off")") }
+        return changes.isEmpty ? "an edited vm.cfg" : changes.joined(separator: ", ")
     }
 
     private static func configurationChanges(by request: ChangeMachineRequest, of machine: MachineDocument) -> [String] {

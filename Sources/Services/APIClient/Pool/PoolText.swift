@@ -39,6 +39,7 @@ package enum PoolText {
         if let availability = settings.highAvailability { ProtectionText.add(availability, to: &list) }
         CapacityText.add(settings.capacity, to: &list)
         list.add("user disk paths", userDiskPaths(of: settings))
+        if settings.requireSecondFactor == true { list.add("second factor", "required for each login with a password") }
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list
     }

@@ -4,10 +4,15 @@ package import APIDocuments
 package enum UsageText {
     /// A row for each step, with bars that are as long as the load is high.
     package static func table(of usage: UsageDocument) -> TextTable {
-        var table = TextTable([.init("TIME"), .init("CPU", .right), .init(""), .init("MEMORY", .right), .init("")])
-        for (time, (processors, memory)) in zip(usage.times, zip(usage.processors, usage.memory)) {
+        var table = TextTable([
+            .init("TIME"), .init("CPU", .right), .init(""), .init("MEMORY", .right), .init(""), .init("READ", .right),
+            .init("WRITTEN", .right), .init("RECEIVED", .right), .init("SENT", .right),
+        ])
+        for (position, (time, (processors, memory))) in zip(usage.times, zip(usage.processors, usage.memory)).enumerated() {
             table.add([
                 QuantityText.time(APITime(milliseconds: 1_000 * time)), percent(processors), bar(processors), percent(memory), bar(memory),
+                rate(usage.diskRead, position), rate(usage.diskWritten, position), rate(usage.networkReceived, position),
+                rate(usage.networkSent, position),
             ])
         }
         if let missing = usage.missing, !missing.isEmpty {
@@ -18,7 +23,12 @@ package enum UsageText {
 
     private static func percent(_ share: Double?) -> String { share.map { "\(Int((100 * $0).rounded())) %" } ?? "-" }
 
-    private static let longestBar = 20.0
+    private static func rate(_ rates: [Double?]?, _ position: Int) -> String {
+        guard let rates, position < rates.count, let rate = rates[position], let bytes = Int64(exactly: rate.rounded()) else { return "-" }
+        return QuantityText.bytes(bytes) + "/s"
+    }
+
+    private static let longestBar = 10.0
 
     private static func bar(_ share: Double?) -> String {
         let length = Int((longestBar * min(1, max(0, share ?? 0))).rounded())

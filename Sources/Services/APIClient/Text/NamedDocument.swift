@@ -87,6 +87,10 @@ extension TokenCreatedDocument: NamedDocument {
     package var names: [String] { [String(id)] }
 }
 
+extension RecoveryCodesDocument: NamedDocument {
+    package var names: [String] { recoveryCodes }
+}
+
 extension AccountDocument: NamedDocument {
     package var names: [String] { [name] }
 }

@@ -171,5 +171,6 @@ extension AccountDocument {
             hasPassword: account.password != nil, hasCertificate: account.certificateKey != nil,
             tokenCount: account.tokens.count(where: { !$0.hasExpired(at: time) }), isYours: caller.payer == .account(account.id),
             ssoSubject: caller.role == .administrator || caller.payer == .account(account.id) ? account.externalIdentity?.subject : nil)
+        (hasSecondFactor, recoveryCodeCount) = (account.secondFactor != nil, account.secondFactor?.recoveryCodes.count)
     }
 }

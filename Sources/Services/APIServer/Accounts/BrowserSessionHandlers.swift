@@ -30,10 +30,13 @@ struct BrowserSessionHandlers: Handlers {
         BrowserSessionDocument
     > {
         let token: String
+        var recoveryCodes: [String]?
         switch (wanted.name, wanted.password, wanted.token) {
         case (let name?, let password?, nil):
-            token = try await SessionHandlers(api: api).logIn(BeginSessionRequest(name: name, password: password), for: request).token
-        case (nil, nil, let given?):
+            let login = BeginSessionRequest(name: name, password: password, code: wanted.code, secret: wanted.secret)
+            let session = try await SessionHandlers(api: api).logIn(login, for: request)
+            (token, recoveryCodes) = (session.token, session.recoveryCodes)
+        case (nil, nil, let given?) where wanted.code == nil && wanted.secret == nil:
             // The pool knows only the digests of tokens, so any text could be one. A cookie can only have some characters.
             guard SessionCookie.canHave(given) else { throw Self.unfitToken }
             token = given
@@ -46,7 +49,7 @@ struct BrowserSessionHandlers: Handlers {
         let account = try await ownAccount(of: session)
         let lifetime = min(await callers.remainingLife(of: session) ?? APILimits.sessionLifetime, APILimits.sessionLifetime)
         let cookie = SessionCookie.field(token: token, lifetimeSeconds: Int(lifetime.components.seconds))
-        return try await browserSession(of: account, status: 201, cookie)
+        return try await browserSession(of: account, status: 201, cookie, recoveryCodes: recoveryCodes)
     }
 
     /// Ends the session, and removes the cookie in any case. The pool cannot end a session without a master, and never ends other tokens.
@@ -81,12 +84,13 @@ struct BrowserSessionHandlers: Handlers {
     }
 
     private func browserSession(
-        of account: AccountDocument?, status: Int = 200, _ cookie: APIReply.Header? = nil
+        of account: AccountDocument?, status: Int = 200, _ cookie: APIReply.Header? = nil, recoveryCodes: [String]? = nil
     ) async throws(APIRefusal) -> Reply<BrowserSessionDocument> {
         var isSignOnReady = true
         do throws(SignOnFailure) { _ = try await api.signOn.issuer() } catch { isSignOnReady = false }
-        let document = BrowserSessionDocument(features: Self.features, singleSignOn: isSignOnReady, account: account)
-        let read = try await reads.look(.stale, seenBy: .nothing) { _, _ throws(APIRefusal) in document }
+        var document = BrowserSessionDocument(features: Self.features, singleSignOn: isSignOnReady, account: account)
+        document.recoveryCodes = recoveryCodes
+        let read = try await reads.look(.stale, seenBy: .nothing) { [document] _, _ throws(APIRefusal) in document }
         let headers = [APIReply.Header("Cache-Control", "no-store")] + (cookie.map { [$0] } ?? [])
         return Reply(read.document, read, status: status, headers: headers)
     }

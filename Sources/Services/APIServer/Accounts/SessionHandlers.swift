@@ -38,18 +38,17 @@ struct SessionHandlers: Handlers {
             }
             return account
         }
-        return try await openSession(of: account, for: request)
+        try checkIsActive(account, for: request)
+        let recoveryCodes = try await SecondFactorHandlers(api: api).pass(wanted, of: account, for: request)
+        var session = try await openSession(of: account, for: request)
+        session.recoveryCodes = recoveryCodes
+        return session
     }
 
     /// Begins a session for somebody who has proved to own the account. The server makes the token, because the client has sent it a secret
     /// anyway.
     func openSession(of account: Account, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
-        do throws(APIRefusal) {
-            try checkIsActive(account)
-        } catch {
-            api.audit.recordRefusedLogin(request, to: account)
-            throw error
-        }
+        try checkIsActive(account, for: request)
         let text = Base64URL.encode(Cryptography.randomBytes(32))
         let lifetime = APILimits.sessionLifetime.components.seconds * 1_000
         let token = NewAccountToken(digest: SHA256Digest(of: Array(text.utf8)), lifetimeMilliseconds: lifetime, isSession: true)
@@ -85,13 +84,8 @@ struct SessionHandlers: Handlers {
         let (name, caller) = (request.parameter("name"), try await callers.caller(of: request))
         let account = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.account(atPath: name) }
             .document
-        if caller.payer == .account(account.id), let present = account.password {
-            try await guess(name, from: request.address) { () throws(APIRefusal) in
-                guard try await api.passwords.isRight(wanted.oldPassword ?? "", for: present) else {
-                    api.audit.recordRefusedLogin(request, to: account)
-                    throw Self.wrongOldPassword
-                }
-            }
+        if caller.payer == .account(account.id), account.password != nil {
+            try await checkPassword(wanted.oldPassword, of: account, for: request)
         } else if caller.payer != .account(account.id) {
             try Self.checkIsAdministrator(caller)
         }
@@ -99,6 +93,16 @@ struct SessionHandlers: Handlers {
         return try await writes.write(
             .account(.numbered(account.id), .setPassword(record)), for: request, body: record.hash,
             AccountHandlers.account(name, for: caller, at: clock.now().wall))
+    }
+
+    /// Refuses a caller who does not know the password of the own account.
+    func checkPassword(_ password: String?, of account: Account, for request: APIRequest) async throws(APIRefusal) {
+        try await guess(account.name, from: request.address) { () throws(APIRefusal) in
+            guard try await api.passwords.isRight(password ?? "", for: account.password) else {
+                api.audit.recordRefusedLogin(request, to: account)
+                throw Self.wrongOldPassword
+            }
+        }
     }
 
     /// Makes the record of a new account's password. Only administrators may cause this work.
@@ -132,9 +136,10 @@ struct SessionHandlers: Handlers {
         }
     }
 
-    private func checkIsActive(_ account: Account) throws(APIRefusal) {
-        guard !account.isLocked else { throw Self.locked(account.name) }
-        guard !account.hasExpired(at: clock.now().wall) else { throw Self.expired(account.name) }
+    private func checkIsActive(_ account: Account, for request: APIRequest) throws(APIRefusal) {
+        guard account.isLocked || account.hasExpired(at: clock.now().wall) else { return }
+        api.audit.recordRefusedLogin(request, to: account)
+        throw account.isLocked ? Self.locked(account.name) : Self.expired(account.name)
     }
 
     // MARK: Refusals

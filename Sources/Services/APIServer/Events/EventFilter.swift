@@ -13,6 +13,7 @@ struct EventFilter: Sendable {
     var from: PoolTime?
     /// The end of the time range. Events at this time are excluded.
     var to: PoolTime?
+    var words: SearchWords?
 
     /// A kind, a name, or both.
     struct KindAndName: Hashable, Sendable {
@@ -34,10 +35,11 @@ struct EventFilter: Sendable {
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
+        words = try SearchWords(request.query["text"] ?? "")
     }
 
     /// Whether every event matches.
-    var isEmpty: Bool { object == nil && principal == nil && kinds.isEmpty && from == nil && to == nil }
+    var isEmpty: Bool { object == nil && principal == nil && kinds.isEmpty && from == nil && to == nil && words == nil }
 
     /// Whether events of tags can match.
     var includesTags: Bool {
@@ -53,7 +55,11 @@ struct EventFilter: Sendable {
         if let object, object.kind.map({ $0 != event.objectKind }) ?? false || object.name.map({ $0 != event.object }) ?? false {
             return false
         }
-        return principal.map { fits($0, event.principal, in: state) } ?? true
+        if let principal, !fits(principal, event.principal, in: state) { return false }
+        guard let words else { return true }
+        // The search reads the document and not the event, so it cannot reveal more than the reader gets.
+        let shown = EventDocument(event, state)
+        return words.areAll(in: [shown.message, shown.target, shown.principal, shown.reason ?? ""])
     }
 
     /// Whether an originator matches. A server matches by its name and by its number.

@@ -56,7 +56,7 @@ struct UsageHandlers: Handlers {
         }
         let missing = question.servers.indices.filter { answers[$0] == nil }.map { question.servers[$0].member.name }
         if request.query["server"] != nil, let name = missing.first { throw Self.withoutUsage(of: name) }
-        var sum = UsageSum(period)
+        var sum = UsageSum(period, isOfMachine: question.machine != nil)
         for (position, usage) in answers {
             // The machine ran on one server at a time. Servers count as much as they are large.
             let server = question.servers[position]
@@ -90,7 +90,7 @@ struct UsageHandlers: Handlers {
         let (processors, memory) = question.machine.map { ($0.virtualCPUs, $0.memory) } ?? (server.processors, server.memory)
         return UsageDocument(
             times: levels.map(\.start), processors: levels.map { Self.share($0.level.processors, of: 1_000 * processors) },
-            memory: levels.map { Self.share($0.level.memory, of: memory) })
+            memory: levels.map { Self.share($0.level.memory, of: memory) }, traffic: levels.map(\.level.traffic))
     }
 
     /// A part from 0 to 1, with four digits.
@@ -170,7 +170,31 @@ private struct UsageQuestion: Sendable {
     }
 }
 
-/// The weighted average of several servers.
+extension UsageDocument {
+    fileprivate init(times: [Int64], processors: [Double?], memory: [Double?], traffic: [Traffic], missing: [String]? = nil) {
+        func rates(_ flow: Traffic.Flow) -> [Double?] { traffic.map { $0[flow]?.rounded() } }
+        self.init(
+            times: times, processors: processors, memory: memory, diskRead: rates(.diskRead), diskWritten: rates(.diskWritten),
+            networkReceived: rates(.networkReceived), networkSent: rates(.networkSent), missing: missing)
+    }
+
+    /// The traffic in one step. It is unknown if a list is absent or too short.
+    fileprivate func traffic(at position: Int) -> Traffic {
+        Traffic { flow in
+            let rates: [Double?]? =
+                switch flow {
+                case .diskRead: diskRead
+                case .diskWritten: diskWritten
+                case .networkReceived: networkReceived
+                case .networkSent: networkSent
+                }
+            guard let rates, position < rates.count else { return nil }
+            return rates[position]
+        }
+    }
+}
+
+/// The figures of several servers together: the weighted average of shares, and the sum of traffic.
 private struct UsageSum {
     private struct Mean {
         var sum = 0.0
@@ -187,8 +211,14 @@ private struct UsageSum {
 
     private let times: [Int64]
     private var means: [Int64: (processors: Mean, memory: Mean)] = [:]
+    private var traffic: [Int64: (sum: Traffic, mean: TrafficMean)] = [:]
+    /// A machine that has migrated has an average on two servers in one step. Their sum would be twice its traffic.
+    private let isOfMachine: Bool
 
-    init(_ period: UsagePeriod) { times = period.times }
+    init(_ period: UsagePeriod, isOfMachine: Bool) {
+        times = period.times
+        self.isOfMachine = isOfMachine
+    }
 
     /// - Parameter usage: may come from another server. Surplus values are ignored.
     mutating func add(_ usage: UsageDocument, weights: (processors: Double, memory: Double)) {
@@ -196,11 +226,22 @@ private struct UsageSum {
             means[time, default: (Mean(), Mean())].processors.add(processors, weights.processors)
             means[time, default: (Mean(), Mean())].memory.add(memory, weights.memory)
         }
+        for (position, time) in usage.times.enumerated() {
+            let rates = usage.traffic(at: position)
+            var step = traffic[time] ?? (sum: Traffic.unknown, mean: TrafficMean())
+            step.sum = step.sum + rates
+            step.mean.add(rates)
+            traffic[time] = step
+        }
     }
 
     func document(missing: [String]) -> UsageDocument {
-        UsageDocument(
+        let rates = times.map { time -> Traffic in
+            guard let step = traffic[time] else { return .unknown }
+            return isOfMachine ? step.mean.value : step.sum
+        }
+        return UsageDocument(
             times: times, processors: times.map { means[$0]?.processors.value }, memory: times.map { means[$0]?.memory.value },
-            missing: missing.isEmpty ? nil : missing)
+            traffic: rates, missing: missing.isEmpty ? nil : missing)
     }
 }

@@ -70,7 +70,9 @@ extension HypervisorReview {
             document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
             interfaces = configuration.settings.interfaces
             (document.firmware, document.os) = (configuration.settings.firmware?.rawValue, configuration.settings.system?.rawValue)
-            document.asksForDisplay = configuration.settings.asksForDisplay
+            (document.asksForDisplay, document.bootOrder) = (configuration.settings.asksForDisplay, configuration.settings.boot)
+            document.description = configuration.settings.oracle.summary.flatMap { $0.isEmpty ? nil : $0 }
+            document.nextStart = NextStartDocument(machine)
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
             warnings = self.warnings(for: configuration, of: machine, state)
@@ -91,7 +93,10 @@ extension APIRequest {
 }
 
 extension MachineDocument {
-    mutating func hidePasswords() { configuration = configuration.map { DomainConfigurationText.hidingPasswords(in: $0) } }
+    mutating func hidePasswords() {
+        configuration = configuration.map { DomainConfigurationText.hidingPasswords(in: $0) }
+        if let saved = nextStart?.configuration { nextStart?.configuration = DomainConfigurationText.hidingPasswords(in: saved) }
+    }
 }
 
 extension ConfigurationWarningDocument {

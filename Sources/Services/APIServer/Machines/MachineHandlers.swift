@@ -37,7 +37,7 @@ struct MachineHandlers: Handlers {
             interfaces: wanted.interfaces, firewall: wanted.firewall, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
         let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
         let draft = try await MachineDraftHandlers(api: api).draft(of: wanted, request)
-        let text = try hardware.applied(to: draft?.machine.text ?? wanted.configuration ?? "")
+        let text = try hardware.applied(to: try wanted.addingSettings(to: draft?.machine.text ?? wanted.configuration ?? ""))
         let read = try MachineReading(text, named: wanted.name)
         for note in draft?.notes ?? [] { guest.note(note) }
         // Windows has no cloud-init, unless somebody has installed Cloudbase-Init.
@@ -91,18 +91,19 @@ struct MachineHandlers: Handlers {
 
     func changeMachine(_ request: APIRequest, _ wanted: ChangeMachineRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
         let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
-        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try RequestValues.memory(count, "memory") }
+        if let count = wanted.memoryMiB { _ = try RequestValues.memory(count, "memory") }
         if let count = wanted.virtualCPUs {
             try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
         let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try Self.preferredServers(names) }
-        let configuration = try await configurationChange(wanted, request)
-        let change = MachineChange(
-            name: name, memory: memory, virtualCPUs: wanted.virtualCPUs, preferredServers: preferred,
+        let (now, configuration, later) = try await configurationChange(wanted, request)
+        var change = MachineChange(
+            name: name, memory: now.memoryMiB.map { Mebibytes($0) }, virtualCPUs: now.virtualCPUs, preferredServers: preferred,
             addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
             isForced: wanted.force ?? false,
             autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
             configuration: configuration?.change, protection: try ProtectionReading.wish(wanted.protect))
+        change.nextStart = later
         let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
         let present = name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
@@ -137,15 +138,18 @@ struct MachineHandlers: Handlers {
         return references
     }
 
-    /// Returns the new configuration that a request asks for, with the reading of its text. Nil if it leaves the vm.cfg as it is.
+    /// Returns the part of a request that takes effect now, its new vm.cfg if it has one, and the part for the next start.
     private func configurationChange(
         _ wanted: ChangeMachineRequest, _ request: APIRequest
-    ) async throws(APIRefusal) -> (change: ConfigurationChange, read: DomainConfiguration)? {
-        guard wanted.changesConfiguration else { return nil }
+    ) async throws(APIRefusal) -> (ChangeMachineRequest, (change: ConfigurationChange, read: DomainConfiguration)?, NextStartRequest?) {
+        guard wanted.changesConfiguration || wanted.atNextStart == true || wanted.discardNextStart == true else {
+            return (wanted, nil, nil)
+        }
         try ConfigurationEdit.check(wanted)
         let name = request.parameter("name")
         let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }
             .document
-        return try ConfigurationEdit.change(wanted, of: machine, api.review)
+        let edit = try NextStartEdit(wanted, of: machine, api.review)
+        return (edit.now, edit.now.changesConfiguration ? try ConfigurationEdit.change(edit.now, of: machine, api.review) : nil, edit.later)
     }
 }

@@ -30,6 +30,12 @@ extension MachineDocument {
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
         protection = MachineProtectionDocument(machine)
+        (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)
+        // Each change of a tag sends this document to the web pages, so it must stay small and cheap.
+        if (1...256).contains(machine.tags.count) {
+            let first = machine.tags.sorted { $0.key < $1.key }.prefix(16)
+            tags = Dictionary(first.map { ($0.key.text, String(String.UnicodeScalarView($0.value.unicodeScalars.prefix(64)))) }) { $1 }
+        }
         let known = machine.addresses
         addresses = known.isEmpty ? nil : known.map(\.description)
         let fixed = machine.requirements.interfaces.flatMap(\.settings.addresses)

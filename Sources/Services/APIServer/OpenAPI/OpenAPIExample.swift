@@ -163,6 +163,7 @@ enum OpenAPIExample {
         "Shares.virtualCPUs": 937_500, "score": 812_500, "permille": 350, "ttlSeconds": 10_800, "total": 3, "reachable": 3,
         "inMaintenance": 0, "sizeMiB": 40_960, "freeMiB": 81_920, "bytes": 658_505_728, "allocatedBytes": 658_505_728,
         "byStatus": 2, "times": 1_309_421_100, "Usage.processors": 1, "Usage.memory": 1,
+        "Usage.diskRead": 327_680, "Usage.diskWritten": 98_304, "Usage.networkReceived": 45_000, "Usage.networkSent": 9_000,
         "offset": 1_048_576, "length": 658_505_728, "diskLimitMiB": 1_048_576, "usedDiskMiB": 40_960,
     ]
 }

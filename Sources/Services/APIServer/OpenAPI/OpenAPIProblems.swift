@@ -161,6 +161,8 @@ enum OpenAPIProblems {
     private static func conflict(_ operation: APIOperation) -> APIRefusal {
         switch operation.identifier {
         case "endSession": SessionHandlers.noSession
+        case "setSecondFactor": SecondFactorHandlers.withoutPassword("anna")
+        case "removeSecondFactor": SecondFactorHandlers.required
         case "createToken": TokenCreatedDocument.createdBefore(TokenID(12))
         case "exportMachine": ExportHandlers.withoutDisks("web01")
         case "downloadVolume": ExportDownload.notExported("web01-disk1")

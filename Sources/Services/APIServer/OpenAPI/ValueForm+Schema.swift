@@ -28,6 +28,8 @@ extension ValueForm {
         case .newGroupName: like(.serverName, example: "billing")
         case .newPassword: text(length: PasswordRule.length, example: "correct horse battery")
         // A password that may be wrong.
+        case .factorSecret: text(pattern: "^[A-Za-z2-7]{26,103}$", example: "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP")
+        case .factorCode: text(example: "287082")
         case .password: text(example: "correct horse battery")
         // A note in one line of ASCII.
         case .label: text(pattern: "^[ -~]{0,\(PoolLimits.tokenLabelBytes)}$", example: "backup script")
@@ -89,14 +91,15 @@ extension ValueForm {
                 example: "bfebfbff:77fef3ff:2c100800:00000121:0000000f:d39ffffb:00000008:00000100")
         case .entityTags: text(pattern: "^([*]|(W/)?\"[!#-~]*\")?$", example: "\"117-9f86d081884c7d65\"")
         // A reason. Its limit is in bytes.
+        case .searchText: text(pattern: "^[^\u{0}-\u{1F}\u{7F}]*$", length: 0...APILimits.searchBytes, example: "web01")
         case .reason: text(example: "planned work on rack 7")
         case .serverNames:
             text(
                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}(,[A-Za-z0-9][A-Za-z0-9._-]{0,62}){0,63}$", example: "alpha")
         case .configuration: text(length: 1...65_536, example: "name = \"web02\"\nmemory = 256\nvcpus = 1\n")
-        // The last day, in steps of minutes to hours.
-        case .usagePeriod: text(pattern: "^([6-9][0-9]|[1-9][0-9]{2,3}|[1-7][0-9]{4}|86400)s$", example: "86400s")
-        case .usageStep: text(pattern: "^(1[5-9]|[2-9][0-9]|[1-9][0-9]{2,3})s$", example: "300s")
+        // The limit of a year is in the description.
+        case .usagePeriod: text(pattern: "^([6-9][0-9]|[1-9][0-9]{2,7})s$", example: "86400s")
+        case .usageStep: text(pattern: "^(1[5-9]|[2-9][0-9]|[1-9][0-9]{2,7})s$", example: "300s")
         case .bootOrder: text(pattern: "^[acdn]{1,4}$", example: "cd")
         // The limit is in bytes.
         case .description: like(.printable, example: "the shop's database")

@@ -33,7 +33,7 @@ struct PoolDiff {
     /// The fields that are not compared, because they are derived from other objects or are internal numbers.
     private static let foreignServerFields: Set = ["free", "capacity", "overcommittedMiB", "isMaster", "machineCount", "blockedReason"]
     private static let foreignMachineFields: Set = [
-        "id", "epoch", "task", "tagCount", "operations", "rules", "suspendsTo", "blockedReason", "notes",
+        "id", "epoch", "task", "tagCount", "tags", "bootedAt", "operations", "rules", "suspendsTo", "blockedReason", "notes",
     ]
 
     /// - Parameter usable: the machines whose passwords the reader may see.

@@ -59,6 +59,7 @@ struct PoolHandlers: Handlers {
             voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, allowedDiskPaths: wanted.allowDiskPaths ?? [],
             disallowedDiskPaths: wanted.disallowDiskPaths ?? [], correctsTime: wanted.correctTime ?? false,
             voters: wanted.voters == nil ? nil : voters, availability: try ProtectionReading.change(wanted.highAvailability))
+        change.requiresSecondFactor = wanted.requireSecondFactor
         if let capacity = wanted.capacity { change.capacity = try capacity.change() }
         return try await writes.write(.changeSettings(change), for: request) { state, _ throws(APIRefusal) in
             PoolSettingsDocument(state)

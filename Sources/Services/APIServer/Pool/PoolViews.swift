@@ -89,6 +89,7 @@ extension PoolSettingsDocument {
             voterReplacementSeconds: settings.voterReplacement.components.seconds,
             allowedDiskPaths: settings.allowedDiskPaths.isEmpty ? nil : settings.allowedDiskPaths, changedAt: settings.changedAt.number)
         highAvailability = AvailabilitySettingsDocument(state)
+        requireSecondFactor = settings.requiresSecondFactor
         if state.formatVersion >= 3 { capacity = CapacitySettingsDocument(settings.capacity) }
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }

@@ -162,6 +162,11 @@ struct LostObjectReading {
             role: try valid(OperatorRole(word: account.role), "role"), seesWholePool: account.seesWholePool, password: password,
             groups: try References.groups(account.groups), externalIdentity: identity, lifetimeMilliseconds: lifetime)
         var details: [AccountRequest] = account.isLocked ? [.setLocked(true)] : []
+        if let saved = account.secondFactor {
+            let codes = saved.recoveryCodes.compactMap { SHA256Digest(bytes: $0) }
+            let factor = SecondFactor(secret: saved.secret, recoveryCodes: codes, usedSteps: [])
+            details.append(.secondFactor(.set(try valid(factor, "second factor"))))
+        }
         if let keys = account.keys, !keys.isEmpty {
             details.append(.changeKeys(ListChange(clears: true, added: try NetworkValues.keys(keys))))
         }

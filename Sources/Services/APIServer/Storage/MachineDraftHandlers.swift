@@ -74,11 +74,28 @@ struct MachineDraftHandlers: Handlers {
 }
 
 extension CreateMachineRequest {
+    /// Returns a vm.cfg with the boot order and the description of this request. Its comments stay.
+    func addingSettings(to text: String) throws(APIRefusal) -> String {
+        var edits: [ValueEdit] = []
+        if let bootOrder {
+            try ConfigurationEdit.checkBootOrder(bootOrder)
+            edits.append(ValueEdit("boot", .text(bootOrder)))
+        }
+        if let description {
+            try ConfigurationEdit.checkDescription(description)
+            edits.append(ValueEdit("OVM_description", .text(description)))
+        }
+        guard !edits.isEmpty else { return text }
+        let configuration = try MachineReading.parse(text)
+        return try ConfigurationEdit.edited { () throws(DomainConfigurationError) in try configuration.setting(edits) }
+    }
+
     /// The names of the given values that have a meaning only without a vm.cfg.
     fileprivate var settingsWithoutConfiguration: [String] {
         let given: [(String, Bool)] = [
             ("memoryMiB", memoryMiB != nil), ("virtualCPUs", virtualCPUs != nil), ("template", template != nil),
             ("repository", repository != nil), ("disks", disks != nil), ("cd", cd != nil), ("networks", networks != nil),
+            ("maximumMemoryMiB", maximumMemoryMiB != nil), ("maximumVirtualCPUs", maximumVirtualCPUs != nil),
         ]
         return given.filter(\.1).map(\.0)
     }
@@ -89,6 +106,7 @@ private struct DraftValues: Sendable {
     private let name: VirtualMachineName
     private let memory: Mebibytes?
     private let virtualCPUs: Int?
+    private let limits: GrowthLimits
     private let template: String?
     private let repository: RepositoryReference?
     private let group: GroupReference?
@@ -108,6 +126,7 @@ private struct DraftValues: Sendable {
             try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
         virtualCPUs = wanted.virtualCPUs
+        limits = try GrowthLimits(wanted)
         template = wanted.template
         guard memory != nil || template != nil else {
             throw APIRefusal(
@@ -132,15 +151,15 @@ private struct DraftValues: Sendable {
         let base = original?.settings
         var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: nil)
         settings.resize(memory: memory, virtualCPUs: virtualCPUs)
-        var notes: [String] = []
+        var notes = try limits.apply(to: &settings)
         if let networks {
             try settings.move(to: networks, state)
         } else if base != nil {
-            notes = try NetworkChoice(for: group, by: caller, state).adapt(&settings.interfaces)
+            notes += try NetworkChoice(for: group, by: caller, state).adapt(&settings.interfaces)
         } else if let network = try NetworkChoice(for: group, by: caller, state).usual() {
             settings.interfaces = [InterfaceConfiguration(bridge: network)]
         } else {
-            notes = ["The machine has no network interface, because there is no network that it may use. Ask an administrator for one."]
+            notes += ["The machine has no network interface, because there is no network that it may use. Ask an administrator for one."]
         }
         var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
         // The first sizes are for the disks of the template.

@@ -5,7 +5,8 @@ import APIDocuments
 import PoolModel
 import PoolStateMachine
 
-/// Uploads with tus 1.0. The server that works on the job receives the bytes, and all others name it.
+/// Uploads with tus 1.0. The server that works on the job receives the bytes, and all others name it. For a browser they
+/// pass the request on.
 struct UploadHandlers: Handlers {
     static let routes = [
         Route(API.showUpload, showUpload),
@@ -14,18 +15,23 @@ struct UploadHandlers: Handlers {
 
     let api: PoolAPI
 
-    /// An upload that this server receives.
+    /// An upload that this server receives or passes on.
     private struct ExpectedUpload: Sendable {
         let job: TaskID
         let volume: VolumeName
         let length: Int64
         /// The number of bytes that have arrived.
         var offset: Int64
+        /// Nil if this server receives the bytes. Otherwise `offset` is unknown.
+        var passed: PassedUpload?
     }
 
     func showUpload(_ request: APIRequest) async throws(APIRefusal) -> Reply<UploadDocument> {
         try Self.checkProtocol(of: request)
         let (upload, read) = try await expectedUpload(request)
+        if let passed = upload.passed {
+            return Reply(otherwise: try await withPermit(for: request) { () async throws(APIRefusal) in try await passed.show() })
+        }
         let document = UploadDocument(volume: upload.volume.text, offset: upload.offset, length: upload.length)
         return Reply(document, read, headers: Self.headers(of: upload) + [APIReply.Header("Cache-Control", "no-store")])
     }
@@ -38,22 +44,20 @@ struct UploadHandlers: Handlers {
             throw .badField(ResumableUpload.offsetHeader, text, expected: "the offset that a HEAD request for this upload returns")
         }
         var (upload, read) = try await expectedUpload(request)
-        guard offset == upload.offset else { throw Self.wrongOffset(offset, expected: upload.offset) }
-        let left = upload.length - offset
+        guard upload.passed != nil || offset == upload.offset else { throw Self.wrongOffset(offset, expected: upload.offset) }
+        let left = max(0, upload.length - offset)
         guard request.headers["content-length"].flatMap({ Int64($0) }) ?? 0 <= left else { throw Self.tooLong(upload.length) }
+        if let passed = upload.passed {
+            return try await withPermit(for: request) { () async throws(APIRefusal) in try await passed.receive(request, at: offset) }
+        }
         func receive(_ part: [UInt8]) async throws(APIRefusal) {
             guard Int64(part.count) <= upload.length - upload.offset else { throw Self.tooLong(upload.length) }
             api.metrics.received(bodyOf: part.count)
             upload.offset = try await store(part, of: upload)
         }
-        let ticket = try await keepUploadPermit(for: try await callers.caller(of: request))
-        do throws(APIRefusal) {
+        try await withPermit(for: request) { () async throws(APIRefusal) in
             try await request.passBody(inPartsOf: APILimits.uploadPartBytes, to: receive)
-        } catch {
-            await api.uploadLimit.leave(ticket)
-            throw error
         }
-        await api.uploadLimit.leave(ticket)
         return APIReply(status: 204, headers: Self.headers(of: upload) + APIReply.headers(of: read.meta), content: .bytes([]))
     }
 
@@ -86,7 +90,7 @@ struct UploadHandlers: Handlers {
 
     /// Finds the upload of a request, and the number of its bytes that have arrived.
     ///
-    /// - Throws: a refusal with the address of the right server, if another one receives it.
+    /// - Throws: a refusal with the address of the right server, if another one receives it and the client is no browser.
     private func expectedUpload(_ request: APIRequest, looks: Int = APILimits.uploadLooks) async throws(APIRefusal) -> (
         ExpectedUpload, Reading<ExpectedUpload>
     ) {
@@ -104,12 +108,16 @@ struct UploadHandlers: Handlers {
             }
             guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause.words ?? "") }
             guard server == context.answeredBy else {
+                let passed = state.server(server).flatMap {
+                    PassedUpload(request, of: job.id, to: MemberDocument($0), through: api.forwarding)
+                }
+                if let passed { return ExpectedUpload(job: job.id, volume: volume.name, length: length, offset: 0, passed: passed) }
                 throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) handles this upload.")
             }
             return ExpectedUpload(job: job.id, volume: volume.name, length: length, offset: 0)
         }
         var upload = read.document
-        guard upload.offset < upload.length else { return (upload, read) }
+        guard upload.passed == nil, upload.offset < upload.length else { return (upload, read) }
         if let offset = await api.volumes.received(for: upload.job) {
             upload.offset = offset
             return (upload, read)
@@ -129,7 +137,7 @@ struct UploadHandlers: Handlers {
             "The pool cannot receive the file for task \(task) yet. \(cause)", remedy: "Send the file again when a server is available.")
     }
 
-    private static func uploadNotReady(_ cause: String, remedy: String) -> APIRefusal {
+    static func uploadNotReady(_ cause: String, remedy: String) -> APIRefusal {
         var refusal = APIRefusal(.notReady, cause: APIRefusal.sentence(cause), remedy: remedy)
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
@@ -156,12 +164,21 @@ struct UploadHandlers: Handlers {
                 ? ListHint.volumes.remedy { "To see whether the file is complete, send \($0)." } : RemedyDocument(text: cause.words))
     }
 
-    /// Takes a seat for a request that sends a part of a file, because each one needs memory.
-    private func keepUploadPermit(for caller: Caller) async throws(APIRefusal) -> ConcurrencyLimit.Ticket {
+    /// Takes a seat for a request that sends a part of a file, or is passed on. Each one needs memory or a connection.
+    private func withPermit<Value>(for request: APIRequest, _ work: () async throws(APIRefusal) -> Value) async throws(APIRefusal) -> Value
+    {
+        let caller = try await callers.caller(of: request)
         let ticket = try await callers.keepPermit(
             among: api.uploadLimit, for: caller, "uploads", remedy: "Wait until one of the uploads has finished, then try again.")
         _ = await api.uploadLimit.take(ticket)
-        return ticket
+        do throws(APIRefusal) {
+            let value = try await work()
+            await api.uploadLimit.leave(ticket)
+            return value
+        } catch {
+            await api.uploadLimit.leave(ticket)
+            throw error
+        }
     }
 }
 

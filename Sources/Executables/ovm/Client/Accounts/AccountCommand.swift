@@ -23,8 +23,9 @@ struct AccountCommand: AsyncParsableCommand {
               ovm account rm anna
             """,
         subcommands: [
-            List.self, Show.self, Create.self, AccountSetCommand.self, AccountPasswordCommand.self, AccountTokenCommand.self,
-            AccountKeyCommand.self, RotateToken.self, AccountLockCommand.self, AccountUnlockCommand.self, Revoke.self,
+            List.self, Show.self, Create.self, AccountSetCommand.self, AccountPasswordCommand.self, SecondFactorCommand.self,
+            AccountTokenCommand.self, AccountKeyCommand.self, RotateToken.self, AccountLockCommand.self, AccountUnlockCommand.self,
+            Revoke.self,
         ])
 
     struct List: AsyncParsableCommand {

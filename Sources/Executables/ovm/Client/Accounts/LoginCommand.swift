@@ -3,6 +3,7 @@ import APIDocuments
 import ArgumentParser
 import FoundationEssentials
 import NIOPosix
+import PoolModel
 
 /// `ovm login`
 struct LoginCommand: AsyncParsableCommand {
@@ -11,6 +12,8 @@ struct LoginCommand: AsyncParsableCommand {
         discussion: """
             The command prompts for the password, or reads it from standard input. After you log in, `ovm` commands run with the \
             permissions of your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
+
+            If your account has a second factor, the command also asks for its code, or reads it from the next line.
 
             If this computer has no pool file yet, add --server. The command then shows the fingerprint of that server's key. Ask an \
             administrator to compare that fingerprint with the line 'key' in `ovm server show`. If they differ, do not continue: somebody \
@@ -57,16 +60,30 @@ struct LoginCommand: AsyncParsableCommand {
                 file: PoolFile(pool: known.pool, servers: known.servers), eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
             let session =
                 if let typed {
-                    try await client.logIn(name: typed.name, password: typed.password)
+                    try await Self.logIn(typed.name, typed.password, client)
                 } else {
                     try await client.logInWithProvider(Self.show)
                 }
             await client.shutdown()
+            if let codes = session.recoveryCodes { Console.note(SecondFactorPrompt.text(of: codes)) }
             try store.begin(session: session.token, of: known)
             let end = QuantityText.time(session.expiresAt)
             Console.note("You are logged in as \(session.account) (\(session.role)) until \(end).\n")
         } catch {
             throw ClientSession.exit(with: error)
+        }
+    }
+
+    /// Asks for a second factor if the pool wants one.
+    private static func logIn(_ name: String, _ password: String, _ client: PoolClient) async throws -> LoginDocument {
+        do {
+            return try await client.logIn(name: name, password: password)
+        } catch ClientError.problem(let problem) where problem.code == Message.secondFactorNeeded.code {
+            return try await client.logIn(name: name, password: password, code: try SecondFactorPrompt.code())
+        } catch ClientError.problem(let problem) where problem.code == Message.secondFactorSetupNeeded.code {
+            Console.note("This pool requires a second factor, and your account has none yet.\n")
+            let (secret, code) = try SecondFactorPrompt.newSecret(for: name)
+            return try await client.logIn(name: name, password: password, code: code, secret: secret)
         }
     }
 

@@ -21,6 +21,7 @@ struct EventCommand: AsyncParsableCommand {
                   ovm event ls
                   ovm event ls --limit 200
                   ovm event ls --since 4711
+                  ovm event ls --text "web01 failed"
                   ovm event ls --object vm/web01 --by anna --from 2h
                   ovm event ls --kind vm-placed,vm-stopping --from 2h --to 1h
                   ovm event ls --from 2011-06-30T08:00:00Z --to 2011-06-30T09:00:00Z
@@ -46,7 +47,7 @@ struct EventCommand: AsyncParsableCommand {
             try await ClientSession.read(options) { client, console in
                 let list = try await client.events(
                     since: since, limit: isOnward ? limit : nil, last: isOnward ? nil : limit ?? 50,
-                    filter: filter.text(from: from?.time, to: to?.time))
+                    filter: filter.query(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if list.events.isEmpty, filter.isSet, console.answers.isForPeople {
                     Console.note(
@@ -89,8 +90,8 @@ struct EventCommand: AsyncParsableCommand {
             let report: @Sendable (OlderState) -> Void = { state in Console.note(state.sentence + "\n") }
             try await ClientSession.run(options.client, isStream: true) { client, console in
                 var last: EventDocument?
-                for try await event in client.query.events(since: since, filter: filter.text(), onOlderState: options.fresh ? nil : report)
-                {
+                let events = client.query.events(since: since, filter: filter.query(), onOlderState: options.fresh ? nil : report)
+                for try await event in events {
                     defer { last = event }
                     if console.answers.isForPeople, EventText.isRepetition(event, of: last) { continue }
                     try console.show(event) { EventText.line(of: event) + "\n" }
@@ -117,10 +118,12 @@ struct EventFilterOptions: ParsableArguments {
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))
     var kind: String?
+    @Option(help: ArgumentHelp("Only events that have all these words in their message, object, originator or reason.", valueName: "words"))
+    var text: String?
 
-    var isSet: Bool { object != nil || by != nil || kind != nil }
+    var isSet: Bool { object != nil || by != nil || kind != nil || text != nil }
 
-    func text(from: APITime? = nil, to: APITime? = nil) -> EventFilterText {
-        EventFilterText(object: object, principal: by, kinds: kind, from: from, to: to)
+    func query(from: APITime? = nil, to: APITime? = nil) -> EventFilterText {
+        EventFilterText(object: object, principal: by, kinds: kind, from: from, to: to, words: text)
     }
 }

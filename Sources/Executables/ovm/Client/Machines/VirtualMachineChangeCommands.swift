@@ -27,6 +27,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --vnc or --firmware, and before you change --os \
             to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
 
+            With --at-next-start, it need not be off. These settings, --memory and --vcpus are then saved, and take effect at the next stop \
+            or reboot. `ovm vm show` shows a saved change.
+
             Do not combine --owner or --group with other changes; run a separate command. \
             To change the owner, you need the role `manager` or `administrator`.
 
@@ -40,6 +43,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set db01 --protect on
               ovm vm set 'test-*' --autostart off --protect off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart
+              ovm vm set db01 --memory 32G --at-next-start
               ovm vm set db01 --description "the shop's database"
               ovm vm set win01 --os windows --firmware uefi
               ovm vm set web01 --group billing
@@ -68,6 +72,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var start: AutostartArguments
     @OptionGroup var configured: ConfiguredArguments
     @OptionGroup var hardware: GuestHardwareOptions
+    @Flag(help: "Save the new size and hardware for the next stop or reboot.") var atNextStart = false
+    @Flag(help: "Drop the change that was saved with --at-next-start.") var discardNextStart = false
     @Option(help: ArgumentHelp("The account that the virtual machine belongs to.", valueName: "account"), completion: .accountNames)
     var owner: String?
     @Option(help: ArgumentHelp("Share the virtual machine with this group.", valueName: "group"), completion: .groupNames)
@@ -77,7 +83,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let isSized = memory != nil || vcpus != nil
         let hasChanges =
             isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
-            || !hardware.isEmpty
+            || !hardware.isEmpty || discardNextStart
         if owner != nil || group != nil {
             guard !hasChanges else {
                 throw ValidationError(
@@ -100,6 +106,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             display: configured.vnc.map { $0 == .on }, description: configured.description)
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
+        (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
         let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             guard let name = selection.selector.only else {

@@ -20,8 +20,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             from a template gets its address, its host name and your SSH keys through cloud-init. So does any machine with --ip or with an \
             option such as --ssh-key. A Windows machine gets cloud-init settings only with such an option.
 
-            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware and --os. Only administrators may \
-            use settings that give access to the server itself, such as a disk /dev/sda.
+            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware, --os, --boot and --description. \
+            Only administrators may use settings that give access to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
@@ -41,6 +41,11 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
     @OptionGroup var hardware: GuestHardwareOptions
+    @Option(
+        help: ArgumentHelp("The boot order: c is disk, d is CD, n is network (default: from the template, or cd).", valueName: "letters"))
+    var boot: String?
+    @Option(help: ArgumentHelp("A description of the virtual machine.", valueName: "text"))
+    var description: String?
     @OptionGroup var guest: GuestArguments
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
@@ -84,6 +89,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
                 start: start ? true : nil)
             try guest.add(to: &request)
             (request.firmware, request.os) = (hardware.firmware, hardware.os)
+            (request.bootOrder, request.description) = (boot, description)
             request.protect = autostart.protect?.rawValue
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)
@@ -119,6 +125,17 @@ struct MachinePartsArguments: ParsableArguments {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
+            "The limit up to which you can later raise --memory without a restart (default: twice the memory for a PV guest).",
+            valueName: "size"),
+        transform: MemoryArgument.init(text:))
+    var maxmem: MemoryArgument?
+    @Option(
+        help: ArgumentHelp(
+            "The limit up to which you can later raise --vcpus without a restart (default: twice the number for Linux, 4 to 32).",
+            valueName: "count"))
+    var maxvcpus: Int?
+    @Option(
+        help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
@@ -138,12 +155,14 @@ struct MachinePartsArguments: ParsableArguments {
     var repository: String?
 
     var isEmpty: Bool {
-        template == nil && memory == nil && vcpus == nil && disk.isEmpty && cd == nil && repository == nil
+        template == nil && memory == nil && vcpus == nil && maxmem == nil && maxvcpus == nil && disk.isEmpty && cd == nil
+            && repository == nil
     }
 
     func add(to request: inout CreateMachineRequest, _ client: PoolClient) async throws(ClientError) {
         request.memoryMiB = memory?.mebibytes
         request.virtualCPUs = vcpus
+        (request.maximumMemoryMiB, request.maximumVirtualCPUs) = (maxmem?.mebibytes, maxvcpus)
         request.template = template
         request.repository = repository
         request.disks = disk.isEmpty ? nil : disk.map(\.request)

@@ -10,7 +10,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         commandName: "edit", abstract: "Edit the vm.cfg of a virtual machine.",
         discussion: """
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
-            changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
+            changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description. With \
+            --at-next-start, you can change everything except its type, its disks and its interfaces.
 
             The pool may refuse your edits, for example if somebody else changed the vm.cfg while you were editing. \
             The command then saves your edits in a file and tells you how to continue.
@@ -31,6 +32,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             "With -f: the version of the vm.cfg that you edited. Copy the version from the message about your saved edits.",
             discussion: "If the vm.cfg has changed since then, the pool refuses your edits.", valueName: "version"))
     var basedOn: String?
+    @Flag(help: "Save the edits for the next stop or reboot.") var atNextStart = false
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
     func validate() throws {
@@ -44,7 +46,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         let editor = TextEditor(environment: ProcessInfo.processInfo.environment)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let machine = try await client.machine(name)
-            let former = machine.presentConfiguration ?? ""
+            let former = (atNextStart ? machine.nextStart?.configuration : nil) ?? machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)
             let draft = Draft(machine: name, path: path, version: basedOn ?? machine.configurationVersion)
             guard draft.version == machine.configurationVersion else { throw draft.reportConflict() }
@@ -58,11 +60,14 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 TextEditor.delete(path)
                 return try console.confirm(machine, "The configuration of \(machine.name) is unchanged.")
             }
-            let change = ChangeMachineRequest(configuration: text, configurationVersion: draft.version)
+            var change = ChangeMachineRequest(configuration: text, configurationVersion: draft.version)
+            change.atNextStart = atNextStart ? true : nil
             do {
                 let changed = try await client.changeMachine(name, change).machine
                 TextEditor.delete(path)
-                try console.confirm(changed, "\(changed.name) has the new configuration.")
+                let result =
+                    changed.nextStart == nil ? "has the new configuration" : "gets the new configuration at its next stop or reboot"
+                try console.confirm(changed, "\(changed.name) \(result).")
                 if changed.fixedAddresses != machine.fixedAddresses {
                     Console.warn(["Its fixed addresses have changed to: \(changed.fixedAddresses?.joined(separator: ", ") ?? "none")."])
                 }

@@ -88,6 +88,8 @@ struct PoolSetCommand: AsyncParsableCommand {
     var allowDiskPath: [String] = []
     @Option(help: ArgumentHelp("Stop allowing users to attach disks from this device or folder. Repeatable.", valueName: "path"))
     var disallowDiskPath: [String] = []
+    @Option(help: "Require a second factor for each login with a password. Accounts without one set it up at their next login.")
+    var requireSecondFactor: AutostartArguments.Switch?
     @OptionGroup var availability: AvailabilityArguments
     @OptionGroup var capacity: CapacityOptions
     // The former names of the two options above still work.
@@ -108,7 +110,7 @@ struct PoolSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard availability.request == nil else { return }
-        if capacity.change != nil { return }
+        if capacity.change != nil || requireSecondFactor != nil { return }
         let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
@@ -123,6 +125,7 @@ struct PoolSetCommand: AsyncParsableCommand {
             correctTime: correctTime ? true : nil)
         change.highAvailability = availability.request
         change.capacity = capacity.change
+        change.requireSecondFactor = requireSecondFactor.map { $0 == .on }
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.

@@ -21,8 +21,8 @@ struct ServerUsageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage", abstract: "Show the load of a server over time.",
         discussion: """
-            CPU and MEMORY show how much of the server's capacity its virtual machines used on average, in percent. "-" means that nothing \
-            was measured.
+            CPU and MEMORY show how much of the server's capacity its virtual machines used on average, in percent. READ and WRITTEN show \
+            their disk traffic, RECEIVED and SENT their network traffic. "-" means that nothing was measured.
 
               ovm server usage alpha
               ovm server usage alpha --last 30d
@@ -45,8 +45,9 @@ struct VirtualMachineUsageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage", abstract: "Show the load of a virtual machine over time.",
         discussion: """
-            CPU and MEMORY show the average load, as a percentage of the virtual machine's own CPUs and memory. "-" means that the virtual \
-            machine was not running.
+            CPU and MEMORY show the average load, as a percentage of the virtual machine's own CPUs and memory. READ and WRITTEN show its \
+            disk traffic, RECEIVED and SENT its network traffic. "-" means that the virtual machine was not running, or that none of its \
+            devices is counted. Disks that QEMU serves are not counted.
 
               ovm vm usage web01
               ovm vm usage web01 --last 2h

@@ -1,0 +1,107 @@
+import MachineLifecycle
+package import PoolModel
+import VMConfigFile
+
+/// Saves changes of machines for their next start, and carries them out.
+///
+/// A saved change reserves nothing. So it takes effect when the machine is off, or at a reboot if the server and the quota have room. It
+/// never takes effect at a start that the pool makes by itself: after a failure, the machine must fit where the pool has planned it.
+enum NextStartKeeper {
+    /// Returns the saved change that the machine has after `change`.
+    static func approve(_ change: MachineChange, of id: VirtualMachineID, _ state: PoolState) throws(Refused) -> NextStart? {
+        let machine = try state.machines.existing(id)
+        switch change.nextStart {
+        case .discard: return nil
+        case .save(let wanted): return try approve(wanted, of: machine, state)
+        case nil:
+            // The next start must not undo a resize.
+            guard var saved = machine.nextStart else { return nil }
+            saved.requirements.resize(memory: change.memory, virtualCPUs: change.virtualCPUs, followsDown: true)
+            return saved
+        }
+    }
+
+    private static func approve(_ wanted: ConfigurationChange, of machine: VirtualMachine, _ state: PoolState) throws(Refused) -> NextStart
+    {
+        try MachineReview.checkBasis(of: wanted, machine)
+        guard wanted.requirements.domainType == machine.requirements.domainType, wanted.requirements.disks == machine.requirements.disks
+        else { throw Refused(.machineStateForbids, .changeCannotBeSaved(vm: machine.name)) }
+        var saving = machine
+        let saved = NextStart(configuration: wanted.configuration, requirements: wanted.requirements, epoch: machine.epoch)
+        saving.nextStart = saved
+        try MachineReview(state).checkText(of: saving, replacing: machine)
+        guard let later = saving.afterNextStart else { throw Refused(.machineStateForbids, .changeCannotBeSaved(vm: machine.name)) }
+        _ = try MachineReview(state).approve(later, replacing: machine, hostSettings: wanted.hostSettings)
+        try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
+        return saved
+    }
+
+    /// Stores the result of `approve`.
+    static func store(_ saved: NextStart?, for change: MachineChange, of id: VirtualMachineID, _ state: inout PoolState) {
+        guard var machine = state.machines[id], machine.nextStart != saved else { return }
+        machine.nextStart = saved
+        state.machines.store(machine, at: state.appliedIndex)
+        guard change.nextStart != nil else { return }
+        let message = saved == nil ? Message.savedChangeDiscarded(vm: machine.name) : Message.changeSaved(vm: machine.name)
+        state.context.note(machine, .machineChanged, message)
+    }
+
+    /// Looks at the machines with saved changes that the present entry has touched. No server has seen their new placements yet.
+    static func follow(_ state: inout PoolState) {
+        guard !state.machines.touchedWithNextStart.isEmpty else { return }
+        for id in state.machines.touchedWithNextStart.sorted() {
+            if let machine = state.machines[id] { follow(machine, &state) }
+        }
+        state.machines.touchedWithNextStart = []
+    }
+
+    private static func follow(_ machine: VirtualMachine, _ state: inout PoolState) {
+        guard let saved = machine.nextStart else { return }
+        var changed = machine
+        if let placement = machine.placement {
+            guard placement.epoch > saved.epoch, placement.isBooting else { return }
+            changed.nextStart?.epoch = placement.epoch
+            state.machines.store(changed, at: state.appliedIndex)
+        } else {
+            guard case .off = machine.phase else { return }
+        }
+        guard machine.awaitedStart == nil || machine.placement == nil && !machine.waitsForStart, machine.deviceChange == nil,
+            state.snapshots.work(of: machine.id) == nil
+        else { return }
+        do throws(Refused) {
+            guard let later = machine.afterNextStart else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
+            if machine.placement != nil {
+                try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
+                try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
+            }
+            state.machines.store(later, at: state.appliedIndex)
+            state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
+        } catch {
+            state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))
+        }
+    }
+}
+
+extension VirtualMachine {
+    /// The machine with its saved change carried out. Nil if it has none, or if its present devices do not fit into the saved vm.cfg.
+    package var afterNextStart: VirtualMachine? {
+        guard let nextStart else { return nil }
+        var changed = self
+        do throws(DomainConfigurationError) {
+            let present = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings
+            let saved = try DomainConfigurationText.parse(nextStart.configuration, file: "vm.cfg")
+            var settings = saved.settings
+            (settings.disks, settings.interfaces) = (present.disks, present.interfaces)
+            changed.configuration = try saved.text(with: settings)
+            let result = try DomainConfigurationText.parse(changed.configuration, file: "vm.cfg").settings
+            guard result.disks == present.disks, result.interfaces == present.interfaces else { return nil }
+        } catch {
+            return nil
+        }
+        changed.nextStart = nil
+        changed.requirements = nextStart.requirements
+        (changed.requirements.disks, changed.requirements.interfaces) = (requirements.disks, requirements.interfaces)
+        changed.requirements.newImageSize = requirements.newImageSize
+        return changed
+    }
+}

@@ -1,0 +1,113 @@
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@testable import APIServer
+
+@Suite("Changes that are saved for the next start")
+struct NextStartRouteTests {
+    private let scene: Scene
+    private let id = VirtualMachineID(1)
+
+    /// web01 of ulla's group runs on alpha, which has 4 GiB for machines.
+    init() async throws {
+        scene = try await Scene()
+        for server in await scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
+            await scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
+        try await scene.shareMachines()
+        _ = try await scene.createMachine(preferred: ["alpha"])
+        _ = try await scene.send("POST", "/v1/vms/web01/start")
+        try await observe(.running)
+    }
+
+    private func observe(_ observation: MachineObservation) async throws {
+        let placement = try #require(await scene.gateway.state.machines[id]?.placement)
+        await scene.gateway.apply(
+            .observed(id, server: placement.server, session: placement.session, epoch: placement.epoch, observation),
+            .server(placement.server))
+    }
+
+    private func machine() async throws -> MachineDocument { try await scene.send("GET", "/v1/vms/web01").document() }
+
+    @discardableResult
+    private func change(_ fields: String, status: Int = 200) async throws -> Scene.Answer {
+        let answer = try await scene.send("PATCH", "/v1/vms/web01", "{\(fields)}")
+        #expect(answer.status == status, "\(answer.text)")
+        return answer
+    }
+
+    private func end(by action: String) async throws {
+        try #require(try await scene.send("POST", "/v1/vms/web01/\(action)").status == 202)
+        try await observe(.stopped(.requested, cause: .empty))
+    }
+
+    private func save(adding line: String, as name: String = "admin") async throws -> Scene.Answer {
+        var wanted = ChangeMachineRequest(configuration: try #require(try await machine().configuration) + line + "\n")
+        wanted.atNextStart = true
+        return try await scene.send("PATCH", "/v1/vms/web01", bytes: Array(try APIJSON.encode(wanted)), as: name)
+    }
+
+    @Test("saved changes add up, and take effect at a stop or a reboot", arguments: ["stop", "reboot"])
+    func takesEffect(action: String) async throws {
+        try await change(#""memoryMiB": 2048, "description": "now", "atNextStart": true"#)
+        try await change(#""bootOrder": "dc", "atNextStart": true"#)
+        try await change(#""onCrash": "restart""#)
+        let saved = try await machine()
+        try await end(by: action)
+        let after = try await machine()
+
+        #expect(saved.requirements.memoryMiB == 1_024 && saved.bootOrder == nil && saved.description == "now" && saved.bootedAt != nil)
+        #expect(saved.nextStart?.memoryMiB == 2_048 && saved.nextStart?.bootOrder == "dc")
+        #expect(after.requirements.memoryMiB == 2_048 && after.bootOrder == "dc" && after.hasNextStart == nil)
+        #expect(after.description == "now" && after.requirements.onCrash == "restart")
+        #expect(after.requirements.interfaces == saved.requirements.interfaces)
+    }
+
+    @Test("a disk that is detached meanwhile does not come back")
+    func keepsDevices() async throws {
+        try await change(#""bootOrder": "dc", "atNextStart": true"#)
+        try #require(try await scene.send("DELETE", "/v1/vms/web01/disks/xvda").status == 202)
+        try await observe(.deviceChanged(try #require(await scene.gateway.state.machines[id]?.task)))
+        try await end(by: "stop")
+
+        let after = try await machine()
+        #expect(after.bootOrder == "dc" && after.requirements.diskPaths.isEmpty && after.configuration?.contains("web01.img") == false)
+    }
+
+    @Test("a reboot leaves the change saved if the server has no room")
+    func needsRoom() async throws {
+        try await change(#""memoryMiB": 6000, "atNextStart": true"#)
+        try await end(by: "reboot")
+        try await observe(.running)
+
+        let after = try await machine()
+        #expect(after.status == "Running" && after.requirements.memoryMiB == 1_024 && after.nextStart?.memoryMiB == 6_000)
+    }
+
+    @Test("a saved change passes the checks of every other change")
+    func isReviewed() async throws {
+        #expect(try await save(adding: #"device_model_override = "/bin/sh""#, as: "ulla").status == 403)
+        #expect(try await save(adding: "disk = [ 'file:/OVS/other.img,xvda,w' ]").problem?.code == Message.changeCannotBeSaved.code)
+        _ = try await scene.send("PATCH", "/v1/groups/staff", #"{"memoryLimitMiB": 1500}"#)
+        #expect(try await change(#""memoryMiB": 2048, "atNextStart": true"#, status: 409).problem?.refusal == "quota-exceeded")
+        _ = try await scene.send("PUT", "/v1/vms/web01/lock")
+        try await change(#""bootOrder": "dc", "atNextStart": true"#, status: 409)
+        #expect(try await machine().hasNextStart == nil)
+    }
+
+    @Test("a saved change ends when it is discarded, or when nothing differs any more")
+    func ends() async throws {
+        for ending in [#""discardNextStart": true"#, #""memoryMiB": 1024, "maximumMemoryMiB": 1024, "atNextStart": true"#] {
+            try await change(#""memoryMiB": 2048, "atNextStart": true"#)
+            #expect(try await machine().hasNextStart == true)
+            try await change(ending)
+            #expect(try await machine().hasNextStart == nil)
+        }
+    }
+}

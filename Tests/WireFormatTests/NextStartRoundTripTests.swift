@@ -1,0 +1,54 @@
+import AgentCore
+import AgentPorts
+import PoolModel
+import PoolStateMachine
+import RaftCore
+import Testing
+import WireFormat
+
+@Suite("Saved changes and second factors are the same after decoding")
+struct NextStartRoundTripTests {
+    private let needs = MachineRequirements(domainType: .pv, memory: Mebibytes(64), virtualCPUs: 1)
+    private let digest: SHA256Digest
+    private let factor: SecondFactor
+
+    init() throws {
+        digest = try #require(SHA256Digest(bytes: [UInt8](repeating: 7, count: 32)))
+        factor = try #require(SecondFactor(secret: [UInt8](repeating: 1, count: 20), recoveryCodes: [digest], usedSteps: [9, 8]))
+    }
+
+    @Test("the commands are kept in an entry, and need data format 5")
+    func roundTripsCommands() throws {
+        var (saving, discarding, settings) = (MachineChange(), MachineChange(), PoolSettingsChange())
+        saving.nextStart = .save(ConfigurationChange(basis: 3, configuration: "a", requirements: needs, keepsDomain: false))
+        (discarding.nextStart, settings.requiresSecondFactor) = (.discard, false)
+        let requests: [SecondFactorRequest] = [.set(factor), .use(.step(4)), .use(.recoveryCode(digest)), .remove]
+        var commands: [PoolCommand] = requests.map { .account(.named("a"), .secondFactor($0)) }
+        commands += [
+            .changeMachine(VirtualMachineID(1), saving), .changeMachine(VirtualMachineID(1), discarding), .changeSettings(settings),
+        ]
+
+        for command in commands {
+            let entry = PoolEntry(command: command, principal: .master(ServerID(1)), proposedAt: .zero)
+            let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft && command.minimumFormat == 5)
+        }
+    }
+
+    @Test("they are kept in a snapshot")
+    func roundTripsSnapshot() throws {
+        let definition = MachineDefinition(
+            name: try #require(VirtualMachineName("web")), uuid: UniqueIdentifier(high: 1, low: 1), configuration: "",
+            requirements: needs, preferredServers: [])
+        var parts = PoolStateParts()
+        (parts.settings.requiresSecondFactor, parts.settings.changedAt) = (true, LogIndex(1))
+        (parts.machines, parts.nextMachine) = ([VirtualMachine(id: VirtualMachineID(1), definition, preferredServers: [])], 2)
+        parts.machines[0].bootedAt = PoolTime(milliseconds: 7)
+        parts.machines[0].nextStart = NextStart(configuration: "b", requirements: needs, epoch: PlacementEpoch(2))
+        parts.accounts = [Account(id: AccountID(1), name: "a", role: .user, seesWholePool: true)]
+        parts.accounts[0].secondFactor = factor
+        let coding = WireStateSnapshotCoding()
+
+        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+    }
+}
