@@ -74,6 +74,7 @@ def enter(page, **fields):
 
 def store_codes(page):
     expect(page.locator(".recovery-codes li")).to_have_count(10)
+    page.mouse.click(2, 300)
     codes = page.locator(".recovery-codes li").all_inner_texts()
     with page.expect_download() as download:
         page.get_by_role("link", name="Download").click()

@@ -18,7 +18,7 @@ import { SecondFactorCard } from "./own-second-factor.js";
 export function SecretDialog({ title, text, children, onClose }) {
   const [isCopied, setIsCopied] = useState(false);
   return html`
-    <${Dialog} title=${title} onClose=${onClose}>
+    <${Dialog} title=${title} kind="shown-once" onClose=${onClose}>
       <div class="fields">
         ${children}
         <pre class="code secret" tabindex="0">

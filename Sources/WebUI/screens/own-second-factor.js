@@ -27,7 +27,7 @@ function SetupDialog({ account, onClose }) {
   };
   if (codes)
     return html`
-      <${Dialog} title="Your recovery codes" onClose=${onClose}>
+      <${Dialog} title="Your recovery codes" kind="shown-once" onClose=${onClose}>
         <div class="fields"><${RecoveryCodes} account=${account.name} codes=${codes} /></div>
         <footer><${Button} kind="primary" onClick=${onClose}>I have stored them<//></footer>
       <//>
