@@ -6,7 +6,7 @@ from conftest import eventually
 
 
 def test_an_upload_works_through_another_server(pool, playwright):
-    content = random.Random(1).randbytes(3_500_000)
+    content = (bytes(32_768) + b"\1CD001" + bytes(2_042) + random.Random(1).randbytes(3_500_000))[:3_500_000]
     client = playwright.request.new_context(ignore_https_errors=True)
     assert client.post(f"{pool.address}v1/session", data={"name": pool.name, "password": pool.password}).ok
     volume = client.post(f"{pool.address}v1/volumes", data={"name": "passed", "kind": "iso", "upload": {"bytes": len(content)}}).json()

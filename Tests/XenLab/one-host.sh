@@ -74,6 +74,14 @@ step "PV: its usage is measured" 'pool pool metrics > "$work/metrics"
 step "PV: the console through the pool" 'hears pv "good evening"'
 long "PV: the log of the console" 'pool vm console pv --log | grep -a -m1 -o "GUEST up.*"'
 long "a guest does not change the facts" 'pool server show xen1 -o json | grep -c "\"name\" *: *\"vif" && exit 1; pool event ls | grep -c server-facts || true'
+# The guest writes to its disk all the time. The pings make it send.
+step "PV: its traffic is in the history" 'has_traffic() { in_dom0 "ping -c3 -i0.2 -W3 -s1400 10.77.0.101" >/dev/null; pool vm usage pv --last 6m -o json | python3 -c "
+import json, sys
+usage = json.load(sys.stdin)
+rates = {key: max(rate or 0 for rate in usage[key]) for key in (\"diskRead\", \"diskWritten\", \"networkReceived\", \"networkSent\")}
+print(rates)
+assert rates[\"diskWritten\"] > 0 and rates[\"networkSent\"] > 0"; }
+  until_true $PATIENCE has_traffic; has_traffic'
 step "PV: paused" 'pool vm pause pv; becomes pv Paused; a=$(count pv); sleep 2; [ "$(count pv)" = "$a" ]; echo "stands at $a"'
 step "PV: unpaused" 'pool vm unpause pv; becomes pv Running; echo "at $(counts_on pv)"'
 long "PV: less memory while it runs" 'pool vm set pv --memory 104M; rests pv; in_dom0 "until_true $PATIENCE \"[ \\\$(memory pv) = 104 ]\"; memory pv"'
@@ -117,7 +125,8 @@ step "PV: suspended and resumed" 'a=$(counts_on pv); pool vm suspend pv; becomes
   pool vm resume pv; becomes pv Running; in_dom0 "! ls /var/lib/xen/save/ovm/*/pv-*.state 2>/dev/null"; b=$(counts_on pv); [ "$b" -gt "$a" ]; echo "from $a to $b, without a new boot of the guest"'
 step "agent killed and started: domain kept" 'a=$(domain pv); epoch=$(of pv epoch); kill_agent; start_agent; becomes pv Running; rests pv
   [ "$(domain pv)" = "$a" ]; [ "$(of pv epoch)" = "$epoch" ]; echo "domain $a goes on at $(counts_on pv)"'
-step "PV: rebooted" 'a=$(domain pv); pool vm reboot pv; becomes pv Running; b=$(domain pv); [ "$a" != "$b" ]; echo "domain $a, then $b"'
+step "PV: rebooted, with a saved change" 'a=$(domain pv); pool vm set pv --maxvcpus 3 --at-next-start; pool vm reboot pv; becomes pv Running
+  b=$(domain pv); [ "$a" != "$b" ]; [ "$(in_dom0 "xl vcpu-list pv" | grep -c ^pv)" = 3 ]; echo "domain $a, then $b"'
 long "agent killed: rebooting" 'counts_on pv; killed_in_the_midst pv reboot; becomes pv Running; is_true pv'
 long "agent killed: pausing" 'killed_in_the_midst pv pause; is_true pv; is pv Running || pool vm unpause pv; becomes pv Running'
 # Both results are right: an image and no domain, or a running domain and no image.

@@ -13,7 +13,14 @@ package struct Mebibytes: Hashable, Comparable, Sendable, CustomStringConvertibl
     package static func + (left: Mebibytes, right: Mebibytes) -> Mebibytes { Mebibytes(left.count + right.count) }
     /// The difference, but never below zero.
     package static func - (left: Mebibytes, right: Mebibytes) -> Mebibytes { Mebibytes(max(0, left.count - right.count)) }
-    package var description: String { "\(count) MiB" }
+
+    /// For people: `512 MiB`, `4.88 GiB`, `900 GiB`. An amount that would look like whole gibibytes, and is not, stays in mebibytes.
+    package var description: String {
+        let (whole, hundredths) = (count / 1_024, (count % 1_024 * 100 + 512) / 1_024)
+        if count >= 1_024, count.isMultiple(of: 1_024) { return "\(whole) GiB" }
+        guard whole > 0, (1...99).contains(hundredths) else { return "\(count) MiB" }
+        return "\(whole).\(hundredths / 10)\(hundredths.isMultiple(of: 10) ? "" : String(hundredths % 10)) GiB"
+    }
 }
 
 /// A network rate in kilobits (1,000 bits) per second.

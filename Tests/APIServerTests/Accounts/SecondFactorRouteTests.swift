@@ -1,3 +1,5 @@
+import AgentCore
+import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel

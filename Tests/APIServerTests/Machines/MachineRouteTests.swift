@@ -318,8 +318,8 @@ struct MachineRouteTests {
         #expect(answer.status == 409)
         #expect(answer.problem?.kind == .noPlacement)
         #expect(answer.problem?.servers?.map { $0.refusal?.type } == ["not-enough-memory", "not-preferred"])
-        #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, but the machine needs 5000 MiB.")
-        #expect(answer.problem?.detail.hasPrefix("No server can take virtual machine web01. Server alpha has 4096 MiB") == true)
+        #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4 GiB of memory free, but the machine needs 4.88 GiB.")
+        #expect(answer.problem?.detail.hasPrefix("No server can take virtual machine web01. Server alpha has 4 GiB") == true)
         #expect(answer.problem?.code == Message.noServerFits.code && answer.problem?.remedy?.action == "vm-set")
     }
 

@@ -114,7 +114,8 @@ struct OpenAPIProblemTests {
     func conflictsOfAccounts() async throws {
         let scene = try await Scene()
         _ = try await scene.createMachine()
-        let group = #"{"name": "shop", "memoryLimitMiB": 512}"#
+        let group = #"{"name": "shop", "memoryLimitMiB": 1024}"#
+        _ = try await scene.send("PATCH", "/v1/vms/web01", #"{"memoryMiB": 2048}"#)
         _ = try await scene.send("POST", "/v1/groups", group)
         _ = try await scene.send("POST", "/v1/accounts", #"{"name": "anna", "role": "user", "groups": ["shop"]}"#)
 
@@ -175,7 +176,7 @@ struct OpenAPIProblemTests {
         try expect("attachInterface", .noPlacement, await scene.send("POST", "/v1/vms/web04/interfaces", interface))
         // This machine would fit on beta if no other one ran there.
         _ = try await scene.createMachine("web05")
-        _ = try await scene.send("PATCH", "/v1/vms/web05", #"{"memoryMiB": 8000}"#)
+        _ = try await scene.send("PATCH", "/v1/vms/web05", #"{"memoryMiB": 8192}"#)
         try expect("startMachine", .noPlacement, await scene.send("POST", "/v1/vms/web05/start"))
     }
 

@@ -186,7 +186,7 @@ struct HistoryTests {
                     entries: [
                         ChangeEntryDocument(
                             index: index + 1, time: time, principal: "operator admin", reason: "it swaps", kind: "vm-changed",
-                            message: "Virtual machine web02 was changed. Its memory was set to 2048 MiB (before: 1024 MiB)."),
+                            message: "Virtual machine web02 was changed. Its memory was set to 2 GiB (before: 1 GiB)."),
                         ChangeEntryDocument(
                             index: index + 2, time: time, principal: "operator ulla", reason: nil, kind: "tag-set",
                             message: "Tag \"owner\" was set on virtual machine web02."),

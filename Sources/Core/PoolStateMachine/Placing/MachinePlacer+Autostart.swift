@@ -93,7 +93,7 @@ extension MachinePlacer {
         guard needs.virtualCPUs > room.virtualCPUs else { return SizeExcess(cause: cause, memory: room.memory, virtualCPUs: nil) }
         return SizeExcess(
             cause: .tooLargeForServers(
-                memory: needs.memory, virtualCPUs: needs.virtualCPUs, full: rooms.isEmpty, freeMebibytes: room.memory,
+                memory: needs.memory, virtualCPUs: needs.virtualCPUs, full: rooms.isEmpty, free: Mebibytes(room.memory),
                 freeCPUs: room.virtualCPUs), memory: room.memory, virtualCPUs: room.virtualCPUs)
     }
 

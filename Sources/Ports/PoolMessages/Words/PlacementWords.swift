@@ -215,7 +215,7 @@ enum PlacementWords {
         """,
         .tooLargeForServers: """
         The virtual machine needs {memory} of memory and {virtualCPUs} virtual CPUs. {full?No server has more than|The best available \
-        server has room for only} {freeMebibytes} MiB and {freeCPUs} virtual CPUs.
+        server has room for only} {free} and {freeCPUs} virtual CPUs.
         """,
         .tooLargeToStart: """
         {cause} => [Use `{mebibytes?--memory {mebibytes}M{virtualCPUs? }}{virtualCPUs?--vcpus {virtualCPUs}}`, or omit `--start` to create \
