@@ -262,7 +262,7 @@ test-web-types: ## Check the code of the web UI against the types of docs/refere
 	Sources/WebUI/types/generate.py
 	tsc --project Sources/WebUI
 
-test-web: pages release deps-web ## Test the web UI in a browser, with a real pool
+test-web: pages release deps-web test-web-types ## Test the web UI in a browser, with a real pool
 	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/Web
 
 test-web-backups: pages release deps-web ## Make and restore backups in a browser, with restic (about two minutes)

@@ -29,6 +29,24 @@ const outcomeUnknown = () =>
     remedy: { text: "Check the result when the connection is back." },
   });
 
+/** @type {string | undefined} */
+let givenReason;
+
+/**
+ * The requests that `work` sends before its first `await` get this reason. Work that sends later asks `presentReason` first.
+ * @template Result
+ * @param {string | undefined} reason @param {() => Result} work
+ */
+export function withReason(reason, work) {
+  givenReason = reason;
+  try {
+    return work();
+  } finally {
+    givenReason = undefined;
+  }
+}
+export const presentReason = () => givenReason;
+
 /**
  * Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem.
  * @template {Method} M
@@ -38,12 +56,13 @@ const outcomeUnknown = () =>
  * @param {{ body?: RequestBody<M, P>, query?: Query<M, P>, reason?: string, match?: string, signal?: AbortSignal }} options
  * @returns {Promise<Answer<M, P>>}
  */
-export async function request(method, path, { body, query, reason, match, signal } = {}) {
+export async function request(method, path, { body, query, reason = givenReason, match, signal } = {}) {
   /** @type {Record<string, string>} */
   const headers = {};
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (match) headers["If-Match"] = match;
-  if (reason) headers["Ovm-Reason"] = reason;
+  // A browser sends each character of a header as one byte, and the pool reads UTF-8.
+  if (reason?.trim()) headers["Ovm-Reason"] = String.fromCharCode(...new TextEncoder().encode(reason.trim()));
   // The pool does a repeated write only once, so a lost answer does no harm.
   if (method !== "GET" && !path.startsWith("/session")) headers["Idempotency-Key"] = crypto.randomUUID();
   const address = `/v1${path}${query ? `?${new URLSearchParams(Object.entries(query))}` : ""}`;

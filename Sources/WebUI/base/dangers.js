@@ -21,6 +21,7 @@ const deletion = (noun, warning, word = "Delete") => ({ word, noun, icon: "trash
  * @property {string} [noun] the kind of the object, if it is no machine
  * @property {string} [warning] the consequence, for the confirmation
  * @property {ActionBody} [body] the body of the request, unless the question chooses one
+ * @property {boolean} [isUnrecorded] whether the history lacks the action, so that its question asks for no reason
  * @property {boolean} [hasWays] whether the question asks how the guest ends
  */
 
@@ -54,7 +55,7 @@ export const ACTIONS = table({
   lock: { word: "Lock", icon: "lock", danger: HARMLESS },
   unlock: { word: "Unlock", icon: "lock", danger: DISRUPTIVE, warning: "The machine can then be stopped, changed and deleted." },
   eject: { word: "Eject", danger: DISRUPTIVE, warning: "The guest can no longer read the CD." },
-  "ctrl-alt-del": { word: "Send Ctrl Alt Del", noun: "to", danger: DISRUPTIVE, warning: "Many guests reboot at once." },
+  "ctrl-alt-del": { word: "Send Ctrl Alt Del", noun: "to", danger: DISRUPTIVE, warning: "Many guests reboot at once.", isUnrecorded: true },
   "remove-certificate": deletion("certificate", "Browsers warn again until they trust the pool's authority.", "Remove"),
   "cancel-task": { word: "Cancel task", danger: DISRUPTIVE, warning: "The unfinished work of the task is discarded." },
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
@@ -80,11 +81,15 @@ export const ACTIONS = table({
   "delete-plan": deletion("plan", "Its machines get no further backups from it. Its backups stay until somebody deletes them."),
   "turn-off-plan": { word: "Turn off", noun: "plan", icon: "off", danger: DISRUPTIVE, warning: "Its machines get no further backups from it." },
   "remove-target": deletion("target", "The backups stay, but the pool deletes its copy of the key. Without the recovery sheet, they are lost.", "Remove"),
+  "remove-repository": deletion("repository", "The pool forgets its disks and ISO files. The files stay, and you can add it again.", "Remove"),
+  "replace-authority": {
+    word: "Replace", noun: "the authority of", danger: DESTRUCTIVE,
+    warning: "Browsers that trust the present authority warn again. Unused join tokens become invalid.",
+  },
   "delete-network": deletion("network", "Each server removes the devices that it has made for the network. A server's own bridge stays."),
   "remove-firewall-rule": deletion("the rule", undefined, "Remove"),
   "remove-cloud-init": deletion("the cloud-init settings of", "The user data is lost. The guest keeps what cloud-init has set.", "Remove"),
   "remove-ssh-key": deletion("the key", "New machines no longer get the key. Present machines keep it.", "Remove"),
-  "delete-tag": deletion("tag", "Rules and filters with this tag no longer select the machine."),
   "delete-rule": deletion("rule", "The pool no longer follows this rule when it places machines."),
   "delete-group": deletion("group", "The group is deleted together with its limits."),
   "delete-account": deletion("account", "Its sessions and tokens end at once. Its machines stay."),

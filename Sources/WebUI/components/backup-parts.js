@@ -8,6 +8,7 @@ import { Button, Card, ProblemBox, Progress, Time, useReading } from "./basics.j
 import { Confirmation, attempt } from "./confirmation.js";
 import { Check, Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { Status } from "./icon.js";
+import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
 
 /** A longer list has a filter. */
 export const MOST_ROWS = 200;
@@ -69,20 +70,14 @@ export function BackupTasks({ view, target }) {
   `;
 }
 
-/** @param {{ view: PoolView, standard: string }} props */
-export function RepositoryField({ view, standard }) {
-  const names = view.list("repositories").map(({ name }) => name);
-  return names.length > 1 && html`<${Field} label="Repository" name="repository" options=${[["", standard], ...names]} />`;
-}
-
 /** @typedef {{ backup: API.Backup, view: PoolView, onBegun: (begun: API.Restore) => false, onClose: () => void }} AboutBackup */
 
 /** @param {AboutBackup} props */
-function RestoreDialog({ backup, view, onBegun, onClose }) {
+function RestoreDialog({ backup, onBegun, onClose }) {
   const [isInPlace, setIsInPlace] = useState(false);
   const submit = (/** @type {Form} */ form) => {
     const choice = isInPlace ? { inPlace: true, keepDisks: form.has("keep") } : { name: form.get("name").trim() || undefined };
-    return request("POST", `/backups/${part(backup.id)}/restore`, { body: { ...choice, repository: form.get("repository") || undefined } }).then(onBegun);
+    return request("POST", `/backups/${part(backup.id)}/restore`, { body: { ...choice, ...ownerWish(form) } }).then(onBegun);
   };
   const ways = [
     ["As a new machine", "Nothing is overwritten. The copy gets new MAC addresses, and stays off."],
@@ -116,14 +111,15 @@ function RestoreDialog({ backup, view, onBegun, onClose }) {
           data-focus
           help=${backup.vm ? "Optional. By default the former name, with -restored if that is taken." : "Leave it empty to get the machine back with its name and its identity."}
         />
+        <${GroupField} standard="The former one" />
       `}
-      <${RepositoryField} view=${view} standard="The former one" />
+      <${RepositoryField} standard="The former one" />
     <//>
   `;
 }
 
 /** @param {AboutBackup} props */
-function AttachDialog({ backup, view, onBegun, onClose }) {
+function AttachDialog({ backup, onBegun, onClose }) {
   const submit = (/** @type {Form} */ form) =>
     request("POST", `/backups/${part(backup.id)}/attach`, {
       body: { vm: form.get("vm").trim(), disk: form.get("disk"), repository: form.get("repository") || undefined },
@@ -133,13 +129,13 @@ function AttachDialog({ backup, view, onBegun, onClose }) {
       <p>A machine gets one disk of the backup, read-only. Mount it in the guest, and copy the files. Then detach and delete the disk.</p>
       <${Field} label="Machine that gets the disk" name="vm" value=${backup.vm ?? ""} required data-focus />
       <${Field} label="Disk" name="disk" options=${backup.disks.map(({ name, bytes }) => [name, `${name} (${sizeOfBytes(bytes)})`])} />
-      <${RepositoryField} view=${view} standard="That of the machine's first disk" />
+      <${RepositoryField} standard="That of the machine's first disk" />
     <//>
   `;
 }
 
 /** @param {AboutBackup} props */
-function TestDialog({ backup, view, onBegun, onClose }) {
+function TestDialog({ backup, onBegun, onClose }) {
   const submit = (/** @type {Form} */ form) =>
     request("POST", `/vms/${part(backup.vm)}/backup-test`, {
       body: {
@@ -154,7 +150,7 @@ function TestDialog({ backup, view, onBegun, onClose }) {
       <p>The pool restores a copy, starts it without a network, and deletes it again. The test passes when qemu-ga answers, or when the console shows a text.</p>
       <${Field} label="Text on the console" name="text" data-focus help="Optional. By default that of the machine's plan, or login:" />
       <${Field} label="Time limit in seconds" name="seconds" type="number" min="1" max="3600" help="Optional. By default that of the machine's plan, or 300." />
-      <${RepositoryField} view=${view} standard="The former one" />
+      <${RepositoryField} standard="The former one" />
     <//>
   `;
 }

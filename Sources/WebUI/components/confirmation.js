@@ -1,8 +1,9 @@
 // The question before a dangerous action. It names the objects, and the action reaches only these.
 import { html, useLayoutEffect, useState } from "../base/preact.js";
+import { withReason } from "../base/api.js";
 import { ACTIONS, isDestructive, mustConfirm } from "../base/dangers.js";
 import { count, digits } from "../base/words.js";
-import { FormDialog } from "./dialog.js";
+import { Field, FormDialog } from "./dialog.js";
 
 const MOST_NAMES = 200;
 /** @type {Record<string, [string, string, API.StopMachine]>} */
@@ -20,18 +21,33 @@ export const Names = ({ names }) => html`
   </ul>
 `;
 
+const REASON_BYTES = 256;
+
+/** @param {object} props */
+export function ReasonField(props) {
+  const check = (/** @type {On<Event, HTMLInputElement>} */ { target }) =>
+    target.setCustomValidity(new Blob([target.value]).size > REASON_BYTES ? `A reason can have at most ${REASON_BYTES} bytes.` : "");
+  return html`<${Field} label="Reason (optional)" name="reason" placeholder="The history shows it" onInput=${check} ...${props} />`;
+}
+
 /**
  * For an action whose question has fields of its own. All others use `attempt`.
- * @param {{ action: Action, names: string[], children: Drawing }} props
+ * @param {{ action: Action, names: string[], children: Drawing, onSubmit: (form: Form) => unknown }} props
  */
-export function Confirmation({ action, names, children, ...rest }) {
-  const { word, noun, warning } = ACTIONS[action];
+export function Confirmation({ action, names, children, onSubmit, ...rest }) {
+  const { word, noun, warning, isUnrecorded } = ACTIONS[action];
   const objects = names.length === 1 ? [noun, names[0]].filter(Boolean).join(" ") : count(names.length, noun || "machine");
   return html`
-    <${FormDialog} title=${`${word} ${objects}?`} action=${word} kind=${isDestructive(action) ? "danger" : "primary"} ...${rest}>
+    <${FormDialog}
+      title=${`${word} ${objects}?`}
+      action=${word}
+      kind=${isDestructive(action) ? "danger" : "primary"}
+      onSubmit=${(/** @type {Form} */ form) => withReason(form.get("reason"), () => onSubmit(form))}
+      ...${rest}>
       ${warning && html`<p>${warning}</p>`}
       ${children}
       ${names.length > 1 && html`<${Names} names=${names} />`}
+      ${!isUnrecorded && html`<${ReasonField} />`}
     <//>
   `;
 }

@@ -5,34 +5,35 @@ import { useSession } from "../base/session.js";
 import { ProblemBox } from "./basics.js";
 import { Check, Field } from "./dialog.js";
 import { AddressFields, Notes, addressWish, networkOption, usable, useAccountKeys, useNetworks } from "./network-parts.js";
+import { usualGroup } from "./owner-fields.js";
 
 /**
  * `keys` is absent until somebody changes the field. The pool then takes the keys of the account.
- * @typedef {{ [Name in "group" | "network" | "address" | "gateway" | "keys" | "user" | "names" | "userData"]?: string }
+ * @typedef {{ [Name in "group" | "network" | "address" | "gateway" | "keys" | "user" | "hostName" | "names" | "userData"]?: string }
  *   & { hasCloudInit?: boolean }} Guest
  */
 
 /** The choice of no network. No name of a network begins with a hyphen. */
 export const NO_NETWORK = "-";
 
-/**
- * The part of the request that all forms share. Each form sends the network in its own way.
- * @param {Guest} guest
- * @returns {Pick<API.CreateMachine, "group" | "interfaces" | "cloudInit">}
- */
-export function guestWish({ group, network, address, gateway, hasCloudInit, keys, user, names, userData }) {
+/** @param {Guest} guest */
+export const networksWish = ({ network }) => (network ? [network].filter((name) => name !== NO_NETWORK) : undefined);
+
+/** @param {Guest} guest */
+export function interfacesWish({ network, address, gateway }) {
   const settings = network === NO_NETWORK ? {} : addressWish(address, gateway);
-  /** @type {API.CloudInitSettings} */
-  const cloudInit = {
+  return Object.keys(settings).length ? [settings] : undefined;
+}
+
+/** @param {Guest} guest @returns {API.CloudInitSettings | undefined} */
+export function cloudInitWish({ hasCloudInit, keys, user, hostName, names, userData }) {
+  if (!hasCloudInit) return undefined;
+  return {
     keys: keys === undefined ? undefined : linesOf(keys),
     user: user?.trim() || undefined,
+    hostName: hostName?.trim() || undefined,
     nameServers: listOf(names).length ? listOf(names) : undefined,
     userData: userData?.trim() ? userData : undefined,
-  };
-  return {
-    group: group || undefined,
-    interfaces: Object.keys(settings).length ? [settings] : undefined,
-    cloudInit: hasCloudInit ? cloudInit : undefined,
   };
 }
 
@@ -51,22 +52,12 @@ const binder = ({ guest, change }) => (/** @type {Exclude<keyof Guest, "hasCloud
 export function NetworkFields({ guest, change, standard, isWritten }) {
   const session = useSession();
   const { value, problem } = useNetworks();
-  const { groups } = session.account;
-  const networks = usable(value, session, groups.length === 1 ? groups[0] : guest.group);
+  const networks = usable(value, session, guest.group || usualGroup(session));
   const network = networks.find(({ name }) => name === guest.network);
   // The list must show the choice that the form would send, also if that network is gone.
   const isMissing = !network && guest.network && guest.network !== NO_NETWORK;
   const options = [...(standard ? [["", standard]] : []), ...networks.map(networkOption), ...(isMissing ? [guest.network] : [])];
   return html`
-    ${groups.length > 1 && html`
-      <${Field}
-        label="Group"
-        value=${guest.group ?? ""}
-        options=${[["", "None"], ...groups]}
-        help="Its members share the machine, and the machine can use its networks."
-        onChange=${(event) => change({ group: event.target.value, network: undefined })}
-      />
-    `}
     ${!isWritten && html`
       <${Field}
         label="Network"
@@ -76,7 +67,9 @@ export function NetworkFields({ guest, change, standard, isWritten }) {
       />
       <${ProblemBox} problem=${problem} />
     `}
-    ${guest.network !== NO_NETWORK && html`<${AddressFields} network=${network} bind=${binder({ guest, change })} />`}
+    ${(isWritten || guest.network !== NO_NETWORK) && html`
+      <${AddressFields} network=${isWritten ? undefined : network} bind=${binder({ guest, change })} />
+    `}
   `;
 }
 
@@ -85,7 +78,7 @@ function Settings({ guest, change }) {
   const { value: own } = useAccountKeys();
   const keys = guest.keys ?? own?.join("\n");
   const bind = binder({ guest: { ...guest, keys }, change });
-  const [wasFilled] = useState(Boolean(guest.user || guest.names || guest.userData));
+  const [wasFilled] = useState(Boolean(guest.user || guest.hostName || guest.names || guest.userData));
   const hasNoLogin = keys !== undefined && !keys.trim() && !guest.userData?.trim();
   return html`
     <${Field} label="SSH keys" rows="3" placeholder="ssh-ed25519 …" help="Public keys, one in each line." ...${bind("keys")} />
@@ -101,6 +94,7 @@ function Settings({ guest, change }) {
           <${Field} label="User" placeholder="ovm" help="It gets the keys and sudo." ...${bind("user")} />
           <${Field} label="Name servers" help="Empty: those of the network." ...${bind("names")} />
         </div>
+        <${Field} label="Host name" help="Empty: the name of the machine." ...${bind("hostName")} />
         <${Field}
           label="User data"
           rows="5"

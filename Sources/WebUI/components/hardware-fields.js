@@ -6,6 +6,17 @@ import { Field } from "./dialog.js";
 
 export const FIRMWARES = { bios: "BIOS", uefi: "UEFI" };
 export const SYSTEMS = { linux: "Linux", windows: "Windows", other: "Another system" };
+/**
+ * Xen's `destroy` only ends the machine. Its disks stay.
+ * @type {Record<API.Requirements["onCrash"], string>}
+ */
+export const CRASH_ACTIONS = {
+  destroy: "It is switched off",
+  restart: "It starts again",
+  preserve: "It stays as it is, for an analysis",
+  "coredump-destroy": "Its memory is stored, then it is switched off",
+  "coredump-restart": "Its memory is stored, then it starts again",
+};
 
 /**
  * The values that somebody has chosen, and that differ from the former ones.
@@ -18,20 +29,21 @@ export const hardwareWish = ({ firmware, os }, former = {}) => ({
 });
 
 /**
- * `former`: the values without a choice. `standard`: the words for no choice, if there is no former value.
- * @param {{ chosen: Hardware, former?: Hardware, standard?: string, change: (some: Hardware) => void }} props
+ * `former`: the values without a choice. `standard`: the words for no choice, if there is no former value. `note`: further help.
+ * @param {{ chosen: Hardware, former?: Hardware, standard?: string, note?: string, change: (some: Hardware) => void }} props
  */
-export function HardwareFields({ chosen, former = {}, standard = "Not specified", change }) {
+export function HardwareFields({ chosen, former = {}, standard = "Not specified", note = "", change }) {
   /** @param {keyof Hardware} name @param {Record<string, string>} words */
   const bind = (name, words) => ({
+    "data-field": name,
     value: chosen[name] || former[name] || "",
     options: [...(former[name] ? [] : [["", standard]]), ...Object.entries(words)],
     onChange: (/** @type {On<Event, HTMLSelectElement>} */ event) => change({ [name]: event.target.value }),
   });
   return html`
     <div class="pair">
-      <${Field} label="Operating system" help="Windows gets hardware that suits it." ...${bind("os", SYSTEMS)} />
-      <${Field} label="Firmware" help="A guest boots only with the one that it was installed with." ...${bind("firmware", FIRMWARES)} />
+      <${Field} label="Operating system" help=${`Windows gets hardware that suits it. ${note}`} ...${bind("os", SYSTEMS)} />
+      <${Field} label="Firmware" help=${`A guest needs the one that it was installed with. ${note}`} ...${bind("firmware", FIRMWARES)} />
     </div>
   `;
 }

@@ -1,13 +1,13 @@
 // What the list and the page of a machine share.
-import { html, useState } from "../base/preact.js";
+import { html, useRef, useState } from "../base/preact.js";
 import { act, dismiss, mainAction, requestOf } from "../base/actions.js";
-import { get, part } from "../base/api.js";
+import { get, part, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { machineStatus } from "../base/words.js";
 import { Button, ProblemBox, useReading } from "./basics.js";
-import { attempt } from "./confirmation.js";
-import { Dialog, Field } from "./dialog.js";
+import { ReasonField, attempt } from "./confirmation.js";
+import { Check, Dialog, Field } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { PlacementPicture } from "./picture.js";
 
@@ -78,6 +78,18 @@ export const RequestProblem = ({ machine }) => {
 };
 
 /**
+ * The choice to take a device from a guest that does not release it.
+ * @param {{ machine: API.Machine }} props
+ */
+export const ForceCheck = ({ machine }) =>
+  Boolean(machine.server) && html`
+    <${Check} name="force" label="Remove it even if the guest does not release it" help="Data that was not written is lost." />
+  `;
+
+/** @param {Form} form */
+export const forceQuery = (form) => (form.has("force") ? { force: /** @type {const} */ ("true") } : undefined);
+
+/**
  * Shows where a machine can go, before it goes.
  * @param {{ machine: API.Machine, onClose: () => void }} props
  */
@@ -87,15 +99,20 @@ export function MigrateDialog({ machine, onClose }) {
     (signal) => get(`/vms/${part(machine.name)}/migration`, repository ? { repository } : undefined, signal),
     `${machine.server} ${repository}`,
   );
+  const [reason, setReason] = useState("");
+  const [bandwidth, setBandwidth] = useState("");
+  /** @type {Ref<HTMLElement>} */
+  const fields = useRef();
   const repositories = usePool().list("repositories");
   const offered = repositories.filter(({ servers }) => servers.some((server) => server !== machine.server));
   const go = (/** @type {string} */ server) => {
-    act(machine, "migrate", { server, repository });
+    if (![...fields.current.querySelectorAll("input")].every((input) => input.reportValidity())) return;
+    withReason(reason, () => act(machine, "migrate", { server, repository, bandwidthMiB: Number(bandwidth) || undefined }));
     onClose();
   };
   return html`
     <${Dialog} title=${`Migrate ${machine.name}`} onClose=${onClose}>
-      <div class="fields">
+      <div class="fields" ref=${fields}>
         <${ProblemBox} problem=${problem} />
         ${value && html`
           ${!value.blockedReason && html`
@@ -111,6 +128,10 @@ export function MigrateDialog({ machine, onClose }) {
             />
           `}
           <${PlacementPicture} explanation=${value} onChoose=${value.blockedReason ? undefined : go} chooseWord="Migrate here" />
+          <div class="pair">
+            <${ReasonField} value=${reason} onInput=${(event) => setReason(event.target.value)} />
+            <${Field} label="Limit in MiB/s" type="number" min="1" value=${bandwidth} onInput=${(event) => setBandwidth(event.target.value)} />
+          </div>
         `}
       </div>
       <footer>

@@ -4,7 +4,7 @@ import { get, part, request } from "../base/api.js";
 import { arrivalNote } from "../base/maintenance.js";
 import { count, digits, taskWord, withRemedy } from "../base/words.js";
 import { Button, ProblemBox, Progress, useReading } from "./basics.js";
-import { Confirmation, attempt } from "./confirmation.js";
+import { Confirmation, ReasonField, attempt } from "./confirmation.js";
 import { Check, Dialog } from "./dialog.js";
 import { Icon } from "./icon.js";
 
@@ -34,8 +34,9 @@ export function MaintenanceDialog({ server, view, onClose }) {
   const [failure, setFailure] = useState(/** @type {Problem} */ (null));
   const [leaving, staying] = [plan?.leaving ?? [], plan?.staying ?? []];
   const arrival = arrivalNote(server, view);
-  const begin = () => request("PUT", `/servers/${part(name)}/maintenance`).then(onClose, setFailure);
-  const evacuate = () => request("POST", `/servers/${part(name)}/evacuation`).then(onClose, setFailure);
+  const [reason, setReason] = useState("");
+  const begin = () => request("PUT", `/servers/${part(name)}/maintenance`, { reason }).then(onClose, setFailure);
+  const evacuate = () => request("POST", `/servers/${part(name)}/evacuation`, { reason }).then(onClose, setFailure);
   return html`
     <${Dialog} title=${`Maintenance of ${name}`} onClose=${onClose}>
       <div class="fields">
@@ -63,6 +64,7 @@ export function MaintenanceDialog({ server, view, onClose }) {
         `}
         ${arrival && html`<p class="note">${arrival} The maintenance does not stop this migration.</p>`}
         ${plan && !leaving.length && !staying.length && !arrival && html`<p class="note">No machine is on this server.</p>`}
+        <${ReasonField} value=${reason} onInput=${(event) => setReason(event.target.value)} />
       </div>
       <footer>
         <${Button} onClick=${onClose}>Cancel<//>

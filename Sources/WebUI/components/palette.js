@@ -129,7 +129,7 @@ function entriesFor(text, view, session) {
       add({ id: theme, title: `Theme: ${theme}`, icon: "theme", run: () => setTheme(theme) });
   }
   if (mayAct(session, "user") && matches("new machine create", words))
-    add({ id: "new", title: "New machine", icon: "plus", run: () => go("/ui/vms/new") });
+    add({ id: "new", title: "New machine", icon: "plus", run: () => go("/ui/new-machine") });
   return entries;
 }
 

@@ -6,11 +6,6 @@ import { Button, Card, Facts } from "./basics.js";
 import { Confirmation, Names } from "./confirmation.js";
 import { Check, Field, FormDialog } from "./dialog.js";
 
-const PROTECTION_CHOICES = [
-  ["auto", "If its disks are shared"],
-  ["on", "Always; refuse what prevents it"],
-  ["off", "Never"],
-];
 const STATUSES = { protected: "Protected", pending: "Not confirmed yet", unprotected: "Not protected" };
 const RENEWALS = {
   both: "renewed through the master and on the storage",
@@ -18,18 +13,6 @@ const RENEWALS = {
   storage: "renewed only on the storage",
   none: "not renewed",
 };
-
-/** @param {{ value?: string, onChange?: (event: On<Event, HTMLInputElement>) => void }} props */
-export function ProtectionField(props) {
-  return html`<${Field} label="Restart elsewhere if its server fails" name="protect" options=${PROTECTION_CHOICES} ...${props} />`;
-}
-
-/**
- * The field of a request for a new machine. A pool with an older data format accepts only the default.
- * @param {string | undefined} wish
- */
-export const protectionWish = (wish) =>
-  wish && wish !== "auto" ? { protect: /** @type {API.CreateMachine["protect"]} */ (wish) } : {};
 
 /**
  * `detail` is the answer about the single machine. Only that has the reason.

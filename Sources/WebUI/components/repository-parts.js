@@ -1,12 +1,14 @@
-// The actions on one repository: its bin, its overcommit limit, and the adoption of its content.
+// The actions on one repository: its bin, its name and limit, the check of its files, and the adoption of its content.
 import { html, useEffect, useState } from "../base/preact.js";
-import { Problem, get, part, request } from "../base/api.js";
+import { Problem, get, getAll, part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, moment, size } from "../base/words.js";
 import { Button, ProblemBox } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { networkOption, useNetworks } from "./network-parts.js";
+import { GroupField } from "./owner-fields.js";
 
 /**
  * Loads a document when a dialog opens. Returns it, the problem, and functions that set them.
@@ -69,12 +71,13 @@ function BinDialog({ repository, onClose }) {
 function AdoptionDialog({ repository, onClose }) {
   // The chosen network of each bridge of Oracle VM.
   const [networks, setNetworks] = useState(/** @type {API.NetworkMapping[]} */ ([]));
+  const [group, setGroup] = useState("");
   const ask = (/** @type {boolean} */ dryRun) => {
     /** @type {API.AdoptRepository} */
-    const body = { dryRun, networks };
+    const body = { dryRun, networks, group: group || undefined };
     return request("POST", `/repositories/${part(repository.name)}/adopt`, { body });
   };
-  const { found, problem, setFound } = useLoaded(repository, () => ask(true), networks);
+  const { found, problem, setFound } = useLoaded(repository, () => ask(true), JSON.stringify([networks, group]));
   const options = (useNetworks().value ?? []).map(networkOption);
   const choose = (/** @type {string} */ from, /** @type {string} */ to) =>
     setNetworks([...networks.filter((mapping) => mapping.from !== from), ...(to ? [{ from, to }] : [])]);
@@ -93,7 +96,8 @@ function AdoptionDialog({ repository, onClose }) {
   return html`
     <${FormDialog} title=${`Adopt from ${repository.name}`} action="Adopt" isDisabled=${!found?.remaining} onClose=${onClose} onSubmit=${adopt}>
       <${ProblemBox} problem=${problem} />
-      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Adopted machines stay off.</p>`}
+      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Nothing has changed yet. Adopted machines stay off.</p>`}
+      <${GroupField} value=${group} onChange=${(event) => setGroup(event.target.value)} />
       ${found?.bridges.map((bridge) => html`
         <${Field}
           key=${bridge.name}
@@ -118,6 +122,79 @@ function AdoptionDialog({ repository, onClose }) {
     <//>
   `;
 }
+
+const MOST_FINDINGS = 100;
+/** A volume with another status has no file yet, or loses it just now. */
+const WITH_FILE = ["ready", "resizing", "moving", "missing"];
+
+/**
+ * The fault of a file. Undefined if it is the file that the pool has recorded.
+ * @param {API.File} file
+ */
+function faultOf({ volume, expectedMiB, note = "own", machines }) {
+  if (!volume) return `The pool does not know this file, and never deletes it.${machines ? ` Used by ${machines.join(", ")}.` : ""}`;
+  if (expectedMiB !== undefined) return `Its size differs from that of ${volume}, which should have ${size(expectedMiB)}.`;
+  return note === "own" ? undefined : `The pool did not make this file for ${volume}.`;
+}
+
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+function CheckDialog({ repository, onClose }) {
+  const [round, setRound] = useState(0);
+  const mayAdopt = mayAct(useSession(), "administrator");
+  const path = /** @type {const} */ (`/repositories/${part(repository.name)}`);
+  const { found, problem, setProblem } = useLoaded(repository, async () => {
+    const { documents: volumes } = await getAll("/volumes", "volumes", { repository: repository.name });
+    const { documents: files } = await getAll(`${path}/files`, "files");
+    const present = new Set(files.map(({ volume }) => volume));
+    const missing = volumes.filter(({ name, status }) => WITH_FILE.includes(status) && !present.has(name));
+    return { files, missing };
+  }, round);
+  const adopt = async (/** @type {string} */ file) => {
+    const { objects } = await request("POST", `${path}/adopt`, { body: { file } });
+    const refused = objects.find(({ status }) => status === "left-out");
+    if (refused) throw new Problem({ title: `${file} was left out`, detail: refused.notes.join(" ") });
+    setRound(round + 1);
+  };
+  /** @type {Array<{ name: string, fault?: string, isFile?: boolean }>} */
+  const findings = found && [
+    ...found.missing.map(({ name, machines }) => ({ name, fault: `Its file is missing. Used by ${machines.join(", ") || "no machine"}.` })),
+    ...found.files.map((file) => ({ name: file.file, fault: faultOf(file), isFile: true })).filter(({ fault }) => fault),
+  ];
+  return html`
+    <${Dialog} title=${`Check of ${repository.name}`} onClose=${onClose}>
+      <div class="fields">
+        <${ProblemBox} problem=${problem} />
+        ${findings ? html`
+          <p role="status">
+            ${count(found.files.length, "file")} checked. ${findings.length ? `${count(findings.length, "finding")}:` : "All is in order."}
+          </p>
+          <ul class="devices">
+            ${findings.slice(0, MOST_FINDINGS).map(({ name, fault, isFile }) => html`
+              <li key=${name}>
+                <div><b>${name}</b><span>${fault}</span></div>
+                ${isFile && mayAdopt && html`
+                  <${Button} kind="small" aria-label=${`Adopt ${name}`} onClick=${() => adopt(name).catch(setProblem)}>Adopt<//>
+                `}
+              </li>
+            `)}
+          </ul>
+          ${findings.length > MOST_FINDINGS && html`<p>The list shows the first ${MOST_FINDINGS}.</p>`}
+        ` : !problem && html`<div class="skeleton"></div>`}
+      </div>
+    <//>
+  `;
+}
+
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+const RenameDialog = ({ repository, onClose }) => html`
+  <${FormDialog}
+    title=${`Rename ${repository.name}`}
+    action="Rename"
+    onClose=${onClose}
+    onSubmit=${(form) => request("PATCH", `/repositories/${part(repository.name)}`, { body: { name: form.get("name") } })}>
+    <${Field} label="New name" name="name" value=${repository.name} required data-focus help="Its path stays the same." />
+  <//>
+`;
 
 /** @param {{ repository: API.Repository, onClose: () => void }} props */
 const OvercommitDialog = ({ repository, onClose }) => html`
@@ -146,11 +223,15 @@ const OvercommitDialog = ({ repository, onClose }) => html`
 export function RepositoryMenu({ repository }) {
   const [shown, setShown] = useState(/** @type {[Function]} */ (null));
   const session = useSession();
+  const remove = () => request("DELETE", `/repositories/${part(repository.name)}`);
   /** @type {MenuItem[]} */
   const items = [
     ["Deleted disks", "trash", () => setShown([BinDialog])],
+    ["Check its files", "done", () => setShown([CheckDialog])],
+    ["Rename", "edit", () => setShown([RenameDialog])],
     ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
     mayAct(session, "administrator") && ["Adopt its content", "plus", () => setShown([AdoptionDialog])],
+    menuItem("remove-repository", () => attempt("remove-repository", [repository.name], remove)),
   ];
   return html`
     <${Menu} label=${`Actions for ${repository.name}`} items=${items} />

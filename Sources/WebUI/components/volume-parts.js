@@ -3,6 +3,7 @@ import { html } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Field, FormDialog, SizeField } from "./dialog.js";
+import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
 import { TaskNotes } from "./task-notes.js";
 
 /** @param {{ volume: API.Volume, onClose: () => void }} props */
@@ -22,6 +23,19 @@ export const LargerDialog = ({ volume, onClose }) => html`
       required
       help=${`It has ${size(volume.sizeMiB)} now. A disk never gets smaller.`}
     />
+  <//>
+`;
+
+/** @param {{ volume: API.Volume, onClose: () => void }} props */
+export const CopyDialog = ({ volume, onClose }) => html`
+  <${FormDialog}
+    title=${`Copy ${volume.name}`}
+    action="Copy"
+    onClose=${onClose}
+    onSubmit=${(form) => request("POST", "/volumes", { body: { name: form.get("name"), copyOf: volume.name, ...ownerWish(form) } })}>
+    <${Field} label="Name of the copy" name="name" value=${`${volume.name}-copy`} required data-focus />
+    <${GroupField} />
+    <${RepositoryField} />
   <//>
 `;
 
@@ -76,12 +90,15 @@ export const TemplateDialog = ({ machines, onCreated, onClose }) => html`
     onClose=${onClose}
     onSubmit=${async (form) => {
       const fromMachine = form.get("machine") ?? machines[0].name;
-      await request("POST", "/templates", { body: { name: form.get("name"), fromMachine, description: form.get("about") } });
+      const body = { name: form.get("name"), fromMachine, description: form.get("about"), ...ownerWish(form) };
+      await request("POST", "/templates", { body });
       onCreated?.();
     }}>
     <p>The pool copies its disks. New machines can then begin as copies of them.</p>
     ${machines.length > 1 && html`<${Field} label="Machine" name="machine" options=${machines.map((machine) => machine.name)} />`}
     <${Field} label="Name of the template" name="name" required data-focus />
     <${Field} label="Description" name="about" />
+    <${GroupField} />
+    <${RepositoryField} standard="As for the machine" />
   <//>
 `;

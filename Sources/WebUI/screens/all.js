@@ -1,6 +1,7 @@
 // Which URL shows which screen.
 import { AlertsScreen } from "./alerts.js";
 import { BackupsScreen } from "./backups.js";
+import { EditMachineScreen } from "./edit-machine.js";
 import { HistoryScreen } from "./history.js";
 import { LicencesScreen } from "./licences.js";
 import { MachineScreen } from "./machine.js";
@@ -20,6 +21,7 @@ import { ConsoleScreen, DisplayScreen } from "./windows.js";
 /** @type {Map<string, Function>} */
 const LISTS = new Map([
   ["vms", MachinesScreen],
+  ["new-machine", NewMachineScreen],
   ["servers", ServersScreen],
   ["storage", StorageScreen],
   ["networks", NetworksScreen],
@@ -51,7 +53,7 @@ export function screenAt([kind, name, window]) {
   if (kind === "servers" && !window) return { Screen: ServerScreen, name };
   if (kind === "networks" && !window) return { Screen: NetworkScreen, name };
   if (kind !== "vms") return {};
-  if (name === "new") return { Screen: NewMachineScreen };
+  if (window === "edit") return { Screen: EditMachineScreen, name };
   if (window === "console") return { Screen: ConsoleScreen, isFullWindow: true, name };
   if (window === "display") return { Screen: DisplayScreen, isFullWindow: true, name };
   return { Screen: window ? undefined : MachineScreen, name };

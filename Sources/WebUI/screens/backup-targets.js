@@ -4,11 +4,12 @@ import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { makeToken } from "../base/secrets.js";
 import { count, fullMoment, withRemedy } from "../base/words.js";
-import { BACKUP_LOOKS, MOST_ROWS, RepositoryField } from "../components/backup-parts.js";
+import { BACKUP_LOOKS, MOST_ROWS } from "../components/backup-parts.js";
 import { Button, Card, Empty, ProblemBox, Progress, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
+import { RepositoryField } from "../components/owner-fields.js";
 
 const ADDRESSES = "A folder that all servers see, such as /mnt/backup. Or sftp://USER@HOST/FOLDER, or s3:https://HOST/BUCKET.";
 const CREDENTIALS = /** @type {const} */ (["accessKeyID", "secretAccessKey", "region", "caCertificate", "privateKey"]);
@@ -115,11 +116,14 @@ function AddDialog({ onClose }) {
 function ChangeDialog({ target, onClose }) {
   const [address, setAddress] = useState(target.address);
   const submit = (/** @type {Form} */ form) =>
-    request("PATCH", `/backup-targets/${part(target.name)}`, { body: { ...accessIn(form), address: address.trim() } });
+    request("PATCH", `/backup-targets/${part(target.name)}`, {
+      body: { ...accessIn(form), address: address.trim(), key: form.get("key").trim() || undefined },
+    });
   return html`
     <${FormDialog} title=${`Change target ${target.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Field} label="Address" value=${address} onInput=${(event) => setAddress(event.target.value)} required data-focus help="It must lead to the same backups." />
       <${Credentials} address=${address.trim()} isNew=${false} />
+      <${Field} label="Another key" name="key" type="password" autocomplete="new-password" help="Optional. It must open the same backups." />
       <${Compression} checked=${target.compress} />
     <//>
   `;
@@ -184,7 +188,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
         This pool gets the accounts, templates, machines, rules and plans of a lost one. Nothing is overwritten. Machines and plans stay off,
         because the old pool may still run.
       </p>
-      <${RepositoryField} view=${view} standard="Those with the former names" />
+      <${RepositoryField} standard="Those with the former names" />
       ${report && html`
         <p role="status">
           ${report.pool ? `Pool ${report.pool} as of ${fullMoment(report.savedAt)}` : "Only backups of machines"}: ${count(report.total, "object")}.

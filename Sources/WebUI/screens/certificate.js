@@ -20,10 +20,11 @@ function CertificateDialog({ onClose }) {
 /** @param {{ canAct: boolean, index: number }} props */
 export function CertificateCard({ canAct, index }) {
   const [isSetting, setIsSetting] = useState(false);
-  const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0);
+  const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0, index);
   const { value: own } = useReading((signal) => get("/pool/certificate", { consistency: "stale" }, signal), "certificate", index);
   const names = own?.names.join(", ");
   const remove = () => attempt("remove-certificate", [names], () => request("DELETE", "/pool/certificate"));
+  const rotate = () => attempt("replace-authority", ["the pool"], () => request("POST", "/pool/authority/rotate"));
   return html`
     <${Card}
       title="Certificate"
@@ -43,6 +44,7 @@ export function CertificateCard({ canAct, index }) {
           Download the certificate
         </a>
       `}
+      ${canAct && html`${" "}<${Button} disabled=${authority?.isBeingReplaced} onClick=${rotate}>New authority<//>`}
       <p class="note">
         <a href="/ui/licences">Licences</a>
       </p>

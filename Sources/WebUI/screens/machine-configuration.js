@@ -1,96 +1,11 @@
-// The vm.cfg text, and the sizes that can change while the machine runs.
+// The vm.cfg text, and the most important values in it.
 import { html, useState } from "../base/preact.js";
-import { change } from "../base/actions.js";
 import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
-import { Check, Field, FormDialog, SizeField } from "../components/dialog.js";
-import { FIRMWARES, HardwareFields, SYSTEMS, hardwareWish } from "../components/hardware-fields.js";
+import { CRASH_ACTIONS, FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
-
-/**
- * What Xen calls `destroy` only ends the machine. Its disks stay.
- * @type {{ [action in API.Requirements["onCrash"]]?: string }}
- */
-const CRASH_ACTIONS = {
-  destroy: "It is switched off",
-  restart: "It starts again",
-  preserve: "It stays as it is, for an analysis",
-  "coredump-destroy": "Its memory is stored, then it is switched off",
-  "coredump-restart": "Its memory is stored, then it starts again",
-};
-
-/** @param {{ machine: API.Machine, onClose: () => void }} props */
-function SizeDialog({ machine, onClose }) {
-  const { memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs } = machine.requirements;
-  const isOff = machine.status === "PoweredOff";
-  return html`
-    <${FormDialog}
-      title="Memory and virtual CPUs"
-      action="Change"
-      onClose=${onClose}
-      onSubmit=${(form) =>
-        change(machine, "Change", () =>
-          request("PATCH", `/vms/${part(machine.name)}`, {
-            body: { memoryMiB: Number(form.get("memory")), virtualCPUs: Number(form.get("cpus")), force: form.has("force") || undefined },
-          }),
-        )
-      }>
-      <${SizeField}
-        label="Memory"
-        name="memory"
-        least=${32}
-        required
-        value=${memoryMiB}
-        data-focus
-        help=${isOff ? undefined : `While it runs, up to ${size(maximumMemoryMiB)}.`}
-      />
-      <${Field}
-        label="Virtual CPUs"
-        name="cpus"
-        type="number"
-        min="1"
-        value=${virtualCPUs}
-        help=${isOff ? undefined : `While it runs, up to ${maximumVirtualCPUs}.`}
-      />
-      ${!isOff && html`
-        <${Check}
-          name="force"
-          label="It may lose more than half of its memory"
-          help="The guest ends programs if its memory is full."
-        />
-      `}
-    <//>
-  `;
-}
-
-/** @param {{ machine: API.Machine, onClose: () => void }} props */
-function HardwareDialog({ machine, onClose }) {
-  const [chosen, setChosen] = useState({});
-  const body = hardwareWish(chosen, machine);
-  return html`
-    <${FormDialog}
-      title="Operating system and firmware"
-      action="Change"
-      isDisabled=${!body.firmware && !body.os}
-      onClose=${onClose}
-      onSubmit=${() => request("PATCH", `/vms/${part(machine.name)}`, { body })}>
-      <${HardwareFields} chosen=${chosen} former=${machine} change=${(some) => setChosen({ ...chosen, ...some })} />
-    <//>
-  `;
-}
-
-/** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
-function Hardware({ machine, detail, canAct }) {
-  const [isOpen, setIsOpen] = useState(false);
-  const canEdit = canAct && machine.status === "PoweredOff" && machine.operations.includes("change-devices");
-  return html`
-    <${Card} title="Hardware" actions=${canEdit && html`<${Button} kind="small" onClick=${() => setIsOpen(true)}>Choose<//>`}>
-      <${Facts} facts=${[["Operating system", SYSTEMS[detail.os] ?? "Not specified"], ["Firmware", FIRMWARES[detail.firmware]]]} />
-      ${isOpen && html`<${HardwareDialog} machine=${detail} onClose=${() => setIsOpen(false)} />`}
-    <//>
-  `;
-}
+import { bootWords } from "../components/setting-fields.js";
 
 /**
  * The vm.cfg. Without own changes, the text follows the pool. With them, it stays, and a change by others is shown beside it. The pool
@@ -188,34 +103,25 @@ function Text({ machine, detail, canAct }) {
 
 /** @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props */
 export function Configuration({ machine, detail, canAct }) {
-  const [isSizing, setIsSizing] = useState(false);
   const { requirements } = machine;
+  const edit = html`<a class="button small" href=${`/ui/vms/${part(machine.name)}/edit?field=memoryMiB`}>Change</a>`;
   return html`
     <div class="columns wide-first">
       <${Text} machine=${machine} detail=${detail} canAct=${canAct} />
-      <div>
-        <${Card}
-          title="Size"
-          actions=${
-            canAct && machine.operations.includes("resize") && html`
-              <${Button} kind="small" onClick=${() => setIsSizing(true)}>
-                Change
-              <//>
-            `
-          }>
-          <${Facts}
-            facts=${[
-              ["Memory", size(requirements.memoryMiB)],
-              ["At most", size(requirements.maximumMemoryMiB)],
-              ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
-              ["After a crash", CRASH_ACTIONS[requirements.onCrash] ?? requirements.onCrash],
-              ["UUID", html`<code>${machine.uuid}</code>`],
-            ]}
-          />
-        <//>
-        ${detail?.firmware && html`<${Hardware} machine=${machine} detail=${detail} canAct=${canAct} />`}
-      </div>
+      <${Card} title="Hardware" actions=${canAct && edit}>
+        <${Facts}
+          facts=${[
+            ["Memory", size(requirements.memoryMiB)],
+            ["At most", size(requirements.maximumMemoryMiB)],
+            ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
+            ["Operating system", SYSTEMS[detail?.os]],
+            ["Firmware", FIRMWARES[detail?.firmware]],
+            ["Boot order", bootWords(detail?.bootOrder)],
+            ["After a crash", CRASH_ACTIONS[requirements.onCrash]],
+            ["UUID", html`<code>${machine.uuid}</code>`],
+          ]}
+        />
+      <//>
     </div>
-    ${isSizing && html`<${SizeDialog} machine=${machine} onClose=${() => setIsSizing(false)} />`}
   `;
 }

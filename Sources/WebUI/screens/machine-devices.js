@@ -1,13 +1,15 @@
-// The tab of devices: the disks and CD drives of a machine, the cards about its network, and its tags.
+// The tab of devices: the disks and CD drives of a machine, and the cards about its network.
 import { html, useState } from "../base/preact.js";
-import { ask, change, changeAtOnce } from "../base/actions.js";
+import { change, changeAtOnce } from "../base/actions.js";
 import { Problem, get, part, request } from "../base/api.js";
 import { useSession } from "../base/session.js";
 import { size } from "../base/words.js";
-import { Button, Card, IconButton, useReading } from "../components/basics.js";
+import { Button, Card, IconButton } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
+import { ForceCheck, forceQuery } from "../components/machine-parts.js";
+import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
 import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 import { CloudInit } from "./machine-cloud-init.js";
 import { Firewall, Interfaces } from "./machine-network.js";
@@ -28,9 +30,10 @@ const NEW = "new";
 
 /**
  * A file of the pool's storage, or any other path on the server. `newLabel`: offers a new disk too, and the form then gets its name and size.
- * @param {{ label: string, volumes: API.Volume[], otherLabel: string, newLabel?: string, newName?: string, placeholder: string }} props
+ * @param {{ label: string, volumes: API.Volume[], otherLabel: string, newLabel?: string, newName?: string, group?: string,
+ *   placeholder: string }} props
  */
-function PathField({ label, volumes, otherLabel, newLabel, newName, placeholder }) {
+function PathField({ label, volumes, otherLabel, newLabel, newName, group, placeholder }) {
   const [chosen, setChosen] = useState(volumes[0]?.path ?? (newLabel ? NEW : ""));
   const isNew = newLabel && chosen === NEW;
   // Somebody else may take the chosen file meanwhile.
@@ -49,6 +52,8 @@ function PathField({ label, volumes, otherLabel, newLabel, newName, placeholder 
     ${isNew && html`
       <${Field} key="name" label="Name" name="name" value=${newName} required />
       <${SizeField} key="size" label="Size" name="size" unit="g" value=${20480} required />
+      <${GroupField} value=${group} />
+      <${RepositoryField} />
     `}
     ${!isNew && (path ? html`<input type="hidden" name="path" value=${path} />` : html`
       <${Field}
@@ -88,10 +93,12 @@ function freeName(view, name) {
 
 /**
  * Makes an empty disk, and returns its path as soon as a machine can have it.
- * @param {string} name @param {number} sizeMiB
+ * @param {Form} form
  */
-async function makeDisk(name, sizeMiB) {
-  let volume = await request("POST", "/volumes", { body: { name, sizeMiB } });
+async function makeDisk(form) {
+  const name = form.get("name");
+  const body = { name, sizeMiB: Number(form.get("size")), ...ownerWish(form) };
+  let volume = await request("POST", "/volumes", { body });
   while (volume.status === "making") {
     await new Promise((end) => setTimeout(end, 300));
     volume = await get(`/volumes/${part(name)}`);
@@ -113,7 +120,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
         onClose=${onClose}
         onSubmit=${async (form) => {
           const device = form.get("device");
-          const path = form.get("path") ?? (await makeDisk(form.get("name"), Number(form.get("size"))));
+          const path = form.get("path") ?? (await makeDisk(form));
           const disk = `${path},raw,${device},${form.get("access")}`;
           await change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk } }));
         }}>
@@ -121,6 +128,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
           label="Disk"
           newLabel=${hasStorage && "A new disk"}
           newName=${freeName(view, `${machine.name}-data`)}
+          group=${machine.group}
           volumes=${ready("disk").filter((volume) => !volume.machines.length)}
           otherLabel="Another file or device on the server"
           placeholder="/OVS/data.img"
@@ -141,6 +149,30 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
             ["rw", "Read and write"],
             ["ro", "Only read"],
           ]}
+        />
+      <//>
+    `;
+  }
+  if (kind === "drive") {
+    const isHVM = machine.requirements.domainType === "hvm";
+    // The firmware of an hvm machine boots only from an emulated drive.
+    const emulated = ["hdc", "hdd", "hdb"].find((name) => !disks.some(({ device }) => device?.endsWith(name.slice(1))));
+    const add = (/** @type {Form} */ form) => {
+      const disk = `format=raw,vdev=${form.get("device")},access=ro,devtype=cdrom,target=${form.get("path")}`;
+      return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk } }));
+    };
+    const files = ready("iso").map(({ path, name }) => [path, name]);
+    return html`
+      <${FormDialog} title="Add a CD drive" action="Add" onClose=${onClose} onSubmit=${add}>
+        ${isHVM && machine.server && html`<p>The machine is on. Its guest may see the drive only after a reboot.</p>`}
+        <${Field} label="ISO file" name="path" data-focus options=${[...files, ["", "None: the drive stays empty"]]} />
+        <${Field}
+          label="Device in the guest"
+          name="device"
+          value=${(isHVM && emulated) || freeDevice(disks)}
+          required
+          pattern="(xvd|hd|sd)[a-z]+"
+          title="A name such as hdc"
         />
       <//>
     `;
@@ -177,70 +209,12 @@ function DetachDialog({ device, machine, onClose }) {
       action="detach"
       names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
-      onSubmit=${() => change(machine, "Detach", () => request("DELETE", device.path))}>
+      onSubmit=${(/** @type {Form} */ form) => change(machine, "Detach", () => request("DELETE", device.path, { query: forceQuery(form) }))}>
       <p>
         ${machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. "}
         ${device.about}
       </p>
-    <//>
-  `;
-}
-
-/** @param {{ machine: API.Machine, canAct: boolean, isPast: boolean }} props */
-function Tags({ machine, canAct, isPast }) {
-  const path = /** @type {const} */ (`/vms/${part(machine.name)}/tags`);
-  const [isAdding, setIsAdding] = useState(false);
-  const { value } = useReading(
-    async (signal) => (isPast ? undefined : get(path, { consistency: "stale" }, signal)),
-    `${machine.id} ${isAdding}`,
-    machine,
-  );
-  /** @param {API.Tag} tag */
-  const remove = ({ key }) =>
-    attempt("delete-tag", [`${key} of ${machine.name}`], () => ask(machine, "Delete tag", () => request("DELETE", `${path}/${part(key)}`)));
-  return html`
-    <${Card}
-      title="Tags"
-      actions=${
-        canAct && html`
-          <${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>
-            Add
-          <//>
-        `
-      }>
-      ${value?.tags.length ? html`
-        <ul class="tags">
-          ${value.tags.map((tag) => html`
-            <li key=${tag.key}>
-              <a href=${`/ui/vms?tag=${part(`${tag.key}=${tag.value}`)}`}>
-                <b>${tag.key}</b> ${tag.value}
-              </a>
-              ${canAct && html`
-                <${IconButton}
-                  icon="close"
-                  kind="small"
-                  label=${`Delete tag ${tag.key}`}
-                  onClick=${() => remove(tag)}
-                />
-              `}
-            </li>
-          `)}
-        </ul>
-      ` : html`
-        <p class="note">
-          ${isPast ? "Tags of earlier moments are in the history." : "No tags. They select machines in lists and rules."}
-        </p>
-      `}
-      ${isAdding && html`
-        <${FormDialog}
-          title="Add a tag"
-          action="Add"
-          onClose=${() => setIsAdding(false)}
-          onSubmit=${(form) => request("PUT", `${path}/${part(form.get("key"))}`, { body: form.get("value") })}>
-          <${Field} label="Key" name="key" required data-focus placeholder="stage" />
-          <${Field} label="Value" name="value" placeholder="production" />
-        <//>
-      `}
+      <${ForceCheck} machine=${machine} />
     <//>
   `;
 }
@@ -266,9 +240,10 @@ export function Devices({ machine, detail, view, canAct }) {
         title="Disks"
         actions=${
           canChange && html`
-            <${Button} kind="small" icon="plus" onClick=${() => setAttaching("disk")}>
-              Attach
-            <//>
+            <span>
+              <${Button} kind="small" icon="plus" onClick=${() => setAttaching("disk")}>Attach<//>${" "}
+              <${Button} kind="small" icon="plus" onClick=${() => setAttaching("drive")}>Add a CD drive<//>
+            </span>
           `
         }>
         <${Moves} view=${view} names=${machine.requirements.diskPaths.map((path) => view.volumeAt(path)?.name)} begun=${begun} canAct=${canAct} />
@@ -294,7 +269,7 @@ export function Devices({ machine, detail, view, canAct }) {
                 <//>
                 <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setMoving(disk.volume)}>Move<//>
               `}
-              ${canChange && disk.device && !disk.isCDROM && html`
+              ${canChange && disk.device && html`
                 <${IconButton}
                   icon="close"
                   label=${`Detach ${disk.device}`}
@@ -302,7 +277,7 @@ export function Devices({ machine, detail, view, canAct }) {
                     setLeaving({
                       name: disk.device,
                       path: `/vms/${part(machine.name)}/disks/${part(disk.device)}`,
-                      about: `${disk.volume ? `The disk ${disk.volume.name}` : `The file ${disk.path}`} stays in the storage.`,
+                      about: disk.path ? `${disk.volume?.name ?? disk.path} stays in the storage.` : "",
                     })
                   }
                 />
@@ -317,7 +292,6 @@ export function Devices({ machine, detail, view, canAct }) {
         <${Firewall} machine=${machine} detail=${detail} canAct=${canAct} />
         <${CloudInit} machine=${machine} detail=${detail} canAct=${canAct} />
       `}
-      <${Tags} machine=${machine} canAct=${canAct} isPast=${view.isPast} />
     </div>
     ${attaching && html`
       <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => setAttaching(null)} />

@@ -1,76 +1,14 @@
 // Where the machine would run, as a picture, and what decides it.
-import { html, useState } from "../base/preact.js";
+import { html } from "../base/preact.js";
 import { act, allows } from "../base/actions.js";
-import { get, part, request } from "../base/api.js";
-import { Button, Card, ProblemBox, useReading } from "../components/basics.js";
+import { get, part } from "../base/api.js";
+import { Card, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
-import { ProtectionField, protectionNote } from "../components/protection.js";
-
-/**
- * A pool with an older data format refuses the field, so it is sent only with a change.
- * @param {API.Machine} machine @param {Form} form
- */
-function changedWish(machine, form) {
-  const wish = /** @type {API.ChangeMachine["protect"]} */ (form.get("protect"));
-  return wish === machine.protection?.setting ? undefined : wish;
-}
-
-/** @param {{ machine: API.Machine, view: PoolView, onClose: () => void }} props */
-function StartDialog({ machine, view, onClose }) {
-  return html`
-    <${FormDialog}
-      title="Where and when it starts"
-      action="Save"
-      onClose=${onClose}
-      onSubmit=${(form) =>
-        request("PATCH", `/vms/${part(machine.name)}`, {
-          body: {
-            preferredServers: form.getAll("server"),
-            autostart: form.has("autostart"),
-            protect: changedWish(machine, form),
-            startOrder: Number(form.get("order")),
-            startDelaySeconds: Number(form.get("delay")),
-          },
-        })
-      }>
-      <fieldset class="boxes">
-        <legend>Preferred servers (none: all of them)</legend>
-        ${view.list("servers").map((server) => html`
-          <${Check}
-            key=${server.id}
-            name="server"
-            value=${server.name}
-            label=${server.name}
-            checked=${machine.preferredServers.includes(server.name)}
-          />
-        `)}
-      </fieldset>
-      <${ProtectionField} value=${machine.protection?.setting} />
-      <${Check} name="autostart" label="Start it again after its server was off" checked=${machine.autostart} />
-      <${Field}
-        label="Order, from 0 (first) to 9 (last)"
-        name="order"
-        type="number"
-        min="0"
-        max="9"
-        value=${machine.startOrder}
-      />
-      <${Field}
-        label="Seconds until the next order begins"
-        name="delay"
-        type="number"
-        min="0"
-        value=${machine.startDelaySeconds}
-      />
-    <//>
-  `;
-}
+import { protectionNote } from "../components/protection.js";
 
 /** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Placement({ machine, detail, view, canAct }) {
-  const [isChanging, setIsChanging] = useState(false);
   const isMoving = allows(machine, "migrate");
   const path = /** @type {const} */ (`/vms/${part(machine.name)}/${isMoving ? "migration" : "explain"}`);
   const { value, problem } = useReading(
@@ -100,13 +38,7 @@ export function Placement({ machine, detail, view, canAct }) {
       <//>
       <${Card}
         title="What decides"
-        actions=${
-          canAct && html`
-            <${Button} kind="small" onClick=${() => setIsChanging(true)}>
-              Change
-            <//>
-          `
-        }>
+        actions=${canAct && html`<a class="button small" href=${`/ui/vms/${part(machine.name)}/edit?field=protect`}>Change</a>`}>
         <dl class="facts stacked">
           <div>
             <dt>Preferred servers</dt>
@@ -127,6 +59,5 @@ export function Placement({ machine, detail, view, canAct }) {
         </dl>
       <//>
     </div>
-    ${isChanging && html`<${StartDialog} machine=${machine} view=${view} onClose=${() => setIsChanging(false)} />`}
   `;
 }

@@ -2,14 +2,12 @@
 import { html, useState } from "../base/preact.js";
 import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
-import { arrival } from "../base/pool.js";
-import { go } from "../base/route.js";
 import { moment, size } from "../base/words.js";
 import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
-import { keepNotes } from "../components/guest-fields.js";
 import { Icon } from "../components/icon.js";
+import { CloneDialog } from "../components/machine-dialogs.js";
 import { TaskNotes } from "../components/task-notes.js";
 
 const CONSISTENCIES = { "crash-consistent": "crash-consistent", frozen: "frozen", "powered-off": "powered off" };
@@ -68,8 +66,8 @@ function TakeDialog({ machine, view, onTask, onClose }) {
   `;
 }
 
-/** @param {{ shown: string, snapshot: API.Snapshot, onTask: (task: number) => void, onClose: () => void }} props */
-function SnapshotDialog({ shown, snapshot, onTask, onClose }) {
+/** @param {{ shown: string, machine: API.Machine, snapshot: API.Snapshot, onTask: (task: number) => void, onClose: () => void }} props */
+function SnapshotDialog({ shown, machine, snapshot, onTask, onClose }) {
   const { vm, name } = snapshot;
   if (shown === "rollback") {
     const send = async (/** @type {FormData} */ form) => {
@@ -98,17 +96,7 @@ function SnapshotDialog({ shown, snapshot, onTask, onClose }) {
       <//>
     `;
   }
-  const clone = async (/** @type {FormData} */ form) => {
-    const body = { name: textOf(form, "name"), snapshot: name };
-    await request("POST", `/vms/${part(vm)}/clone`, { body }).then(keepNotes).then(arrival);
-    go(`/ui/vms/${part(body.name)}`);
-  };
-  return html`
-    <${FormDialog} title=${`Clone snapshot ${name}`} action="Clone" onSubmit=${clone} onClose=${onClose}>
-      <${Field} label="Name" name="name" required data-focus help="The clone gets its own addresses. cloud-init sets them in the guest." />
-      <${Missing} snapshot=${snapshot} />
-    <//>
-  `;
+  return html`<${CloneDialog} machine=${machine} snapshot=${name} onClose=${onClose}><${Missing} snapshot=${snapshot} /><//>`;
 }
 
 /** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */

@@ -16,11 +16,12 @@ import { CreationNotes } from "../components/guest-fields.js";
 import { FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
+import { CloneDialog, ReasonDialog } from "../components/machine-dialogs.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
 import { Notes } from "../components/network-parts.js";
+import { NextStartNotice } from "../components/next-start.js";
 import { protectionNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
-import { RenameDialog } from "../components/rename.js";
 import { TemplateDialog } from "../components/volume-parts.js";
 import { MachineBackups } from "./machine-backups.js";
 import { Configuration } from "./machine-configuration.js";
@@ -169,10 +170,8 @@ function Dialogs({ shown, machine, view, onClose }) {
     .filter((volume) => volume?.madeWith === machine.name && volume.machines.length === 1)
     .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
   if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
-  if (shown === "rename") {
-    const send = (/** @type {string} */ name) => request("PATCH", path, { body: { name } });
-    return html`<${RenameDialog} name=${machine.name} list="/ui/vms" send=${send} help="Rules follow it." onClose=${onClose} />`;
-  }
+  if (shown === "clone") return html`<${CloneDialog} machine=${machine} onClose=${onClose} />`;
+  if (shown === "reason") return html`<${ReasonDialog} machine=${machine} onClose=${onClose} />`;
   if (shown === "delete") {
     return html`
       <${Confirmation}
@@ -240,7 +239,8 @@ export function MachineScreen({ name }) {
   const locking = machine.locked ? "unlock" : "lock";
   const lock = () => setLock(machine, !machine.locked);
   if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
-  if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => setDialog("rename")]);
+  if (!isOff) menu.push(["Act with a reason", "history", () => setDialog("reason")]);
+  if (session.features.includes("storage") && !isOff) menu.push(["Clone", "copy", () => setDialog("clone")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Make a template", "storage", () => setDialog("template")]);
   if (session.features.includes("storage") && machine.requirements.diskPaths.length && !isOff)
@@ -278,6 +278,7 @@ export function MachineScreen({ name }) {
               ${word}
             </a>
           `)}
+        <a class="button" href=${`/ui/vms/${part(name)}/edit`}><${Icon} name="edit" size=${16} />Edit</a>
         ${main && html`
           <${Button}
             kind=${main === "stop" ? "" : "primary"}
@@ -291,6 +292,7 @@ export function MachineScreen({ name }) {
         <${Menu} label="More actions" items=${menu} />
       `}
     <//>
+    <${NextStartNotice} machine=${machine} detail=${detail} canAct=${canAct && !isOff} />
     <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
     <${Exports} machine=${machine} view=${view} />
     ${dialog === "export" && html`<${ExportDialog} machine=${machine} detail=${detail} view=${view} onClose=${() => setDialog(null)} />`}

@@ -3,6 +3,7 @@ import { html, useMemo, useState } from "../base/preact.js";
 import { act, allows, countAllowed, useRequests } from "../base/actions.js";
 import { addressFinder } from "../base/addresses.js";
 import { getAll, part } from "../base/api.js";
+import { presentReason, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
@@ -101,13 +102,13 @@ const COLUMNS = [
  * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} body
  */
 async function actOnAll(machines, action, body) {
-  const waiting = [...machines];
+  const [waiting, reason] = [[...machines], presentReason()];
   /** @type {API.Machine[]} */
   const failed = [];
   await Promise.all(
     Array.from({ length: 8 }, async () => {
       for (let machine = waiting.pop(); machine; machine = waiting.pop())
-        if (await act(machine, action, body)) failed.push(machine);
+        if (await withReason(reason, () => act(machine, action, body))) failed.push(machine);
     }),
   );
   return failed;
@@ -217,7 +218,7 @@ export function MachinesScreen() {
         (isFiltered ? `${digits(shown.length)} of ${count(all.length, "machine")}` : count(all.length, "machine"))
       }>
       ${canAct && html`
-        <a class="button primary" href="/ui/vms/new">
+        <a class="button primary" href="/ui/new-machine">
           <${Icon} name="plus" size=${16} />
           New machine
         </a>

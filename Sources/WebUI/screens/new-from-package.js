@@ -1,8 +1,8 @@
 // A machine from another hypervisor. The page shows the result of the import before the pool makes anything.
 import { html, useState } from "../base/preact.js";
 import { Problem, part, request } from "../base/api.js";
-import { arrival, now } from "../base/pool.js";
-import { go, readRoute, setQuery } from "../base/route.js";
+import { arrival } from "../base/pool.js";
+import { readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { upload } from "../base/upload.js";
 import { count, size, withRemedy } from "../base/words.js";
@@ -10,11 +10,15 @@ import { Button, Card, Facts, ProblemBox, useReading } from "../components/basic
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
-import { keepNotes } from "../components/guest-fields.js";
 import { FIRMWARES, HardwareFields, SYSTEMS, hardwareWish } from "../components/hardware-fields.js";
 import { Notes, networkOption, usable, useNetworks } from "../components/network-parts.js";
+import { GroupField, RepositoryField, ownerWish, usualGroup } from "../components/owner-fields.js";
+import { bound } from "../components/setting-fields.js";
 
-/** @typedef {Omit<API.ImportMachine, "package">} Choices */
+/** @typedef {Omit<API.ImportMachine, "package" | "networks"> & { mappings?: API.NetworkMapping[] }} Choices */
+/** @typedef {{ values: Choices, change: (some: Choices) => void }} Editing */
+
+const TYPES = [["hvm", "HVM: any operating system"], ["pvh", "PVH: a modern Linux"]];
 
 /** @param {{ view: PoolView }} props */
 function Upload({ view }) {
@@ -23,12 +27,13 @@ function Upload({ view }) {
   const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   // A disk image names its machine by the part before the dot. The rest avoids the names that other accounts have taken.
   const name = () => `${plainName(files[0].name).replace(/^[._-]+/, "").slice(0, 80) || "import"}.${crypto.randomUUID().slice(0, 8)}`;
-  const submit = async (/** @type {Event} */ event) => {
+  const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();
+    const owner = ownerWish(/** @type {Form} */ (new FormData(event.target)));
     setProblem(null);
     setShare(0);
     try {
-      const volume = await upload(joined(files), { name: name(), kind: "package" }, setShare).then(arrival);
+      const volume = await upload(joined(files), { name: name(), kind: "package", ...owner }, setShare).then(arrival);
       // Somebody who has left meanwhile finds the file in the storage.
       if (readRoute().query.get("from") === "import") setQuery({ package: volume.name });
     } catch (error) {
@@ -42,6 +47,8 @@ function Upload({ view }) {
         <div class="fields">
           <p>Import a machine from VMware, XenServer or Oracle VM. After the upload, you see the machine before the pool creates it.</p>
           <${FileChoice} files=${files} kinds=${PACKAGE_FILES} isMultiple onChoice=${setFiles} />
+          <${GroupField} />
+          <${RepositoryField} />
           <${UploadProgress} share=${share} />
         </div>
         <${ProblemBox} problem=${problem} isAnswer onDismiss=${() => setProblem(null)} />
@@ -56,24 +63,8 @@ function Upload({ view }) {
   `;
 }
 
-/**
- * Deletes a package as soon as a task has copied its disks. After a failure it stays, so that the next attempt needs no upload.
- * @param {string} name @param {number} [task]
- */
-function deleteAfter(name, task) {
-  const check = () => {
-    const status = task ? now.tasks.get(task)?.status : "done";
-    if (!status || status === "running" || status === "waiting") return;
-    stop();
-    // The storage lists a package that is still there.
-    if (status === "done") request("DELETE", `/volumes/${part(name)}`).catch(() => {});
-  };
-  const stop = now.subscribe(check);
-  check();
-}
-
 /** @param {{ machine: API.Import }} props */
-const Preview = ({ machine }) => html`
+export const Preview = ({ machine }) => html`
   <${Facts}
     facts=${[
       ["Name", machine.name],
@@ -94,45 +85,57 @@ const Preview = ({ machine }) => html`
   <${Notes} notes=${machine.notes} />
 `;
 
-/** @param {{ machine: API.Import, choices: Choices, change: (some: Choices) => void }} props */
-function Fields({ machine, choices, change }) {
+/**
+ * The choices within a package. `machine`: the result of the last dry run.
+ * @param {Editing & { file: API.Volume, machine?: API.Import }} props
+ */
+export const PackageFields = ({ file, machine, values, change }) => html`
+  ${machine?.machines.length > 1 && html`
+    <${Field}
+      label="Machine"
+      value=${values.machine ?? ""}
+      required
+      options=${[...(values.machine === undefined ? [["", "Choose one"]] : []), ...machine.machines]}
+      onChange=${(event) => change({ machine: event.target.value, name: undefined, mappings: undefined })}
+    />
+  `}
+  ${machine?.sizes.length > 0 && html`
+    <${Field}
+      label="Size"
+      options=${machine.sizes.map((one) => [one.name, `${one.name} (${size(one.memoryMiB)}, ${count(one.virtualCPUs, "virtual CPU")})`])}
+      ...${bound({ size: values.size ?? machine.size }, change, "size")}
+    />
+  `}
+  ${machine && (machine.domainType !== "pv" || values.domainType) && html`
+    <${Field}
+      label="Type"
+      value=${values.domainType ?? machine.domainType}
+      options=${TYPES}
+      onChange=${(event) => change({ domainType: event.target.value, firmware: undefined, os: undefined })}
+    />
+  `}
+  ${file.contents?.members.some((image) => image.unrecognised) && html`
+    <${Check}
+      label="Use it as raw data"
+      help="It has no known and complete partition table or file system."
+      checked=${values.format === "raw"}
+      onChange=${(event) => change({ format: event.target.checked ? "raw" : undefined })}
+    />
+  `}
+`;
+
+/** @param {Editing & { machine: API.Import }} props */
+export function NetworkMappings({ machine, values, change }) {
   const session = useSession();
   const { value, problem } = useNetworks();
-  const { groups } = session.account;
-  const networks = usable(value, session, groups.length === 1 ? groups[0] : choices.group);
-  const mapped = choices.networks ?? [];
+  const networks = usable(value, session, values.group || usualGroup(session));
+  const mapped = values.mappings ?? [];
   const former = new Map(machine.interfaces.map(({ formerNetwork, network }) => [formerNetwork, network]));
   return html`
-    ${machine.machines.length > 1 && html`
-      <${Field}
-        label="Machine"
-        value=${choices.machine ?? ""}
-        required
-        options=${[...(choices.machine === undefined ? [["", "Choose one"]] : []), ...machine.machines]}
-        onChange=${(event) => change({ machine: event.target.value, name: undefined, networks: undefined })}
-      />
-    `}
-    <${Field} label="Name" value=${choices.name ?? machine.name} required onInput=${(event) => change({ name: event.target.value })} />
-    ${machine.sizes.length > 0 && html`
-      <${Field}
-        label="Size"
-        value=${choices.size ?? machine.size}
-        options=${machine.sizes.map(({ name, memoryMiB, virtualCPUs }) => [name, `${name} (${size(memoryMiB)}, ${count(virtualCPUs, "virtual CPU")})`])}
-        onChange=${(event) => change({ size: event.target.value })}
-      />
-    `}
-    ${machine.firmware && html`<${HardwareFields} chosen=${choices} former=${machine} change=${change} />`}
-    ${groups.length > 1 && html`
-      <${Field}
-        label="Group"
-        value=${choices.group ?? ""}
-        options=${[["", "None"], ...groups]}
-        onChange=${(event) => change({ group: event.target.value || undefined, networks: undefined })}
-      />
-    `}
     ${[...former].map(([from, proposed]) => {
       const chosen = mapped.find((mapping) => mapping.from === from)?.to ?? proposed ?? "";
       const isListed = networks.some(({ name }) => name === chosen);
+      const others = mapped.filter((mapping) => mapping.from !== from);
       return html`
         <${Field}
           key=${from}
@@ -140,7 +143,7 @@ function Fields({ machine, choices, change }) {
           value=${chosen}
           required
           options=${[...(isListed ? [] : [[chosen, chosen || "Choose one"]]), ...networks.map(networkOption)]}
-          onChange=${(event) => change({ networks: [...mapped.filter((mapping) => mapping.from !== from), { from, to: event.target.value }] })}
+          onChange=${(event) => change({ mappings: [...others, { from, to: event.target.value }] })}
         />
       `;
     })}
@@ -149,102 +152,76 @@ function Fields({ machine, choices, change }) {
 }
 
 /**
- * The choices for a package, their fields, and the machine that a dry run makes of them.
- * @param {API.Volume} file
+ * The part of the request that a machine and a template share.
+ * @param {Choices} choices
  */
-function useTrial(file) {
-  const [choices, setChoices] = useState(/** @type {Choices} */ ({}));
-  const change = (/** @type {Choices} */ some) => setChoices((old) => ({ ...old, ...some }));
-  const wish = { ...choices, ...hardwareWish(choices), name: choices.name || undefined };
-  const version = JSON.stringify(wish);
+export const packageWish = ({ name, machine, size: offer, domainType, format, group, repository, mappings, ...rest }) => ({
+  ...{ name: name || undefined, group: group || undefined, repository: repository || undefined },
+  ...{ machine, size: offer, domainType, format, networks: mappings },
+  ...hardwareWish(rest),
+});
+
+/**
+ * The machine that a dry run makes of a package with these choices. Without a file, nothing is asked.
+ * @param {API.Volume | undefined} file @param {Choices} choices
+ */
+export function useTrial(file, choices) {
+  const body = { ...packageWish(choices), newIdentity: choices.newIdentity, package: file?.name, dryRun: true };
+  const version = JSON.stringify(body);
   const { value, problem } = useReading(
-    async (signal) => ({ version, machine: await request("POST", "/imports", { body: { ...wish, package: file.name, dryRun: true }, signal }) }),
-    file.name,
+    async (signal) => file && { version, id: file.id, machine: await request("POST", "/imports", { body, signal }) },
+    file?.id,
     version,
   );
-  const fields = html`
-    ${value && html`<${Fields} machine=${value.machine} choices=${choices} change=${change} />`}
-    ${file.contents?.members.some((image) => image.unrecognised) && html`
-      <${Check}
-        label="Use it as raw data"
-        help="It has no known and complete partition table or file system."
-        checked=${choices.format === "raw"}
-        onChange=${(event) => change({ format: event.target.checked ? "raw" : undefined })}
-      />
-    `}
-  `;
+  const machine = file && value?.id === file.id ? value.machine : undefined;
   // Nobody imports a machine that the page has not shown.
-  return { wish, change, fields, problem, machine: value?.machine, isShown: value?.version === version && !problem };
+  return { machine, problem: file && problem, isShown: Boolean(machine) && value.version === version && !problem };
 }
 
 /** @param {{ file: API.Volume, onNotes: (notes?: string[]) => void, onClose: () => void }} props */
 export function TemplateImportDialog({ file, onNotes, onClose }) {
-  const { wish, fields, problem, machine, isShown } = useTrial(file);
-  const send = async () => onNotes((await request("POST", "/templates", { body: { ...wish, name: machine.name, fromPackage: file.name } })).notes);
+  const [values, setValues] = useState(/** @type {Choices} */ ({ group: file.group }));
+  const change = (/** @type {Choices} */ some) => setValues((old) => ({ ...old, ...some }));
+  const { machine, problem, isShown } = useTrial(file, values);
+  const send = async () => {
+    const body = { ...packageWish(values), name: machine.name, fromPackage: file.name };
+    onNotes((await request("POST", "/templates", { body })).notes);
+  };
   return html`
     <${FormDialog} title=${`Make a template from ${file.name}`} action="Create" isDisabled=${!isShown} onClose=${onClose} onSubmit=${send}>
-      ${fields}
+      <${PackageFields} file=${file} machine=${machine} values=${values} change=${change} />
+      ${machine && html`
+        <${Field} label="Name" required ...${bound({ name: values.name ?? machine.name }, change, "name")} />
+        <${GroupField} ...${bound(values, change, "group")} />
+        <${RepositoryField} ...${bound(values, change, "repository")} />
+        <${NetworkMappings} machine=${machine} values=${values} change=${change} />
+        ${machine.firmware && html`<${HardwareFields} chosen=${values} former=${machine} change=${change} />`}
+      `}
       <${ProblemBox} problem=${problem} />
     <//>
   `;
 }
 
-/** @param {{ file: API.Volume, view: PoolView, discard: Drawing }} props */
-function Choice({ file, view, discard }) {
-  const { wish, change, fields, problem, machine, isShown } = useTrial(file);
-  /** @type {State<Sending>} */
-  const [state, setState] = useState({});
-  const submit = async (/** @type {Event} */ event) => {
-    event.preventDefault();
-    setState({ isBusy: true });
-    try {
-      const made = await request("POST", "/imports", { body: { ...wish, package: file.name } }).then(arrival);
-      const created = now.named("machines", made.name);
-      if (created) keepNotes({ machine: created, warnings: [], notes: made.notes });
-      go(`/ui/vms/${part(made.name)}`);
-      // The other machines still need the package.
-      if (made.machines.length <= 1) deleteAfter(file.name, made.task);
-    } catch (refusal) {
-      setState({ problem: refusal });
-    }
-  };
-  return html`
-    <form class="columns" onSubmit=${submit}>
-      <${Card} title="Your choices">
-        <div class="fields">
-          ${fields}
-          <${Check}
-            label="Give it a new UUID and new MAC addresses"
-            help="Choose this if the original keeps running."
-            checked=${wish.newIdentity ?? false}
-            onChange=${(event) => change({ newIdentity: event.target.checked })}
-          />
-          <p class="note">The page deletes the uploaded file when the disks are ready. Keep this tab open until then.</p>
-        </div>
-        <${Notes} notes=${isShown && !state.problem && machine.obstacles} />
-        <${ProblemBox} problem=${state.problem ?? problem} isAnswer onDismiss=${state.problem && (() => setState({}))} />
-        <footer>
-          ${discard}
-          <button type="submit" class="button primary" disabled=${!isShown || state.isBusy || Boolean(view.blockedReason)}>
-            ${state.isBusy ? "Requested …" : "Import"}
-          </button>
-        </footer>
-      <//>
-      ${machine && html`<${Card} title="The machine"><${Preview} machine=${machine} /><//>`}
-    </form>
-  `;
-}
-
-/** @param {{ view: PoolView }} props */
-export function ImportForm({ view }) {
-  const name = readRoute().query.get("package");
+/**
+ * The upload of a package, and afterwards its state.
+ * @param {{ view: PoolView, name?: string }} props
+ */
+export function PackageSource({ view, name }) {
   const file = view.named("volumes", name);
-  const leave = () => setQuery({ package: "" });
+  const leave = () => setQuery({ package: "", failed: "" });
   if (!name) return html`<${Upload} view=${view} />`;
-  if (!view.isComplete) return html`<div class="skeleton"></div>`;
   const remove = () => attempt("delete-volume", [name], () => request("DELETE", `/volumes/${part(name)}`).then(leave));
-  const discard = html`<${Button} onClick=${remove}>Delete the file<//>`;
-  if (file?.status === "ready") return html`<${Choice} key=${name} file=${file} view=${view} discard=${discard} />`;
+  const discard = html`<${Button} kind="small" onClick=${remove}>Delete the file<//>`;
+  if (file?.status === "ready") {
+    const failed = view.tasks.get(Number(readRoute().query.get("failed")));
+    const problem = failed && { title: "The import did not complete", message: failed.cause ?? "It was cancelled.", remedy: failed.remedy };
+    return html`
+      <${Card} title=${name} actions=${discard}>
+        <p class="note">The file is in repository ${file.repository}.</p>
+        <${ProblemBox} problem=${problem} onDismiss=${() => setQuery({ failed: "" })} />
+      <//>
+    `;
+  }
   // A package that cannot be read may disappear. Its task has the reason.
   const task = [...view.tasks.values()].find(({ target, status }) => target === name && status === "failed");
   return html`

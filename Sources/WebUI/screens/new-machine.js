@@ -1,210 +1,316 @@
-// A new machine. While you type, the picture shows where it would run.
+// The form for a new machine, whatever it is made from. While you type, the picture shows where it would run.
 import { html, useState } from "../base/preact.js";
-import { act } from "../base/actions.js";
-import { part, request } from "../base/api.js";
+import { get, part, request } from "../base/api.js";
 import { useDraft } from "../base/draft.js";
-import { arrival, usePool } from "../base/pool.js";
+import { usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { size, withRemedy } from "../base/words.js";
-import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
+import { Card, Empty, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
-import { CloudInitFields, NO_NETWORK, NetworkFields, guestWish, keepNotes } from "../components/guest-fields.js";
-import { HardwareFields, hardwareWish } from "../components/hardware-fields.js";
+import { CloudInitFields, NO_NETWORK, NetworkFields } from "../components/guest-fields.js";
+import { HardwareFields } from "../components/hardware-fields.js";
+import { Icon } from "../components/icon.js";
+import { Notes } from "../components/network-parts.js";
+import { GroupField, RepositoryField } from "../components/owner-fields.js";
 import { PlacementPicture } from "../components/picture.js";
-import { ProtectionField, protectionWish } from "../components/protection.js";
-import { ImportForm } from "./new-from-package.js";
-import { TemplateForm } from "./new-from-template.js";
+import {
+  BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
+} from "../components/setting-fields.js";
+import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
+import { NONE, USUAL, create } from "./new-requests.js";
+
+/** @typedef {import("./new-requests.js").Values} Values */
+/** @typedef {import("./new-requests.js").Way} Way */
+/** @typedef {{ values: Values, change: (some: Values) => void }} Editing */
+/** @typedef {Partial<Pick<API.Template, "memoryMiB" | "virtualCPUs" | "domainType" | "firmware" | "os">> & { diskMiB?: number }} Origin */
+
+/** @type {Record<Way, string>} */
+const WAYS = { template: "Template", iso: "ISO file", import: "Import", config: "vm.cfg" };
+/** @type {Origin} */
+const BLANK = { memoryMiB: 2048, virtualCPUs: 2, domainType: "hvm", firmware: "bios" };
+/** These values belong to one source. Another source begins without them. */
+const OF_SOURCE = Object.fromEntries([
+  "memoryMiB", "virtualCPUs", "maximumMemoryMiB", "maximumVirtualCPUs", "diskMiB", "volume", "bootOrder", "firmware", "os", "hasCloudInit",
+  "machine", "size", "format", "domainType", "mappings", "newIdentity", "start",
+].map((name) => [name, /** @type {undefined} */ (undefined)]));
+
+/** @param {string} [name] */
+const sample = (name) => `name = "${name || "new-machine"}"\ntype = "hvm"\nmemory = 1024\nvcpus = 1\nvnc = 1\n`;
 
 /**
- * @typedef {{ name: string, memory: number, cpus: number, type: string, disk: string, cd: string }
- *   & import("../components/guest-fields.js").Guest & import("../components/hardware-fields.js").Hardware} Values
+ * `choices`: [value, icon, title, explanation].
+ * @param {{ label: string, choices: string[][], chosen: string, choose: (value: string) => void }} props
  */
+const Sources = ({ label, choices, chosen, choose }) => html`
+  <${Card}>
+    <ul class="templates" role="radiogroup" aria-label=${label}>
+      ${choices.map(([value, icon, title, about]) => html`
+        <li key=${value} role="none">
+          <button type="button" role="radio" aria-checked=${value === chosen} onClick=${() => choose(value)}>
+            <${Icon} name=${icon} />
+            <b>${title}</b>
+            <span>${about}</span>
+          </button>
+        </li>
+      `)}
+    </ul>
+    ${!choices.some(([value]) => value === chosen) && html`<p class="note">${chosen} is gone. Choose what the machine is made from.</p>`}
+    ${choices.length === 1 && chosen === NONE && html`
+      <p class="note">Upload an ISO file in <a href="/ui/storage?tab=images">Storage</a>.</p>
+    `}
+  <//>
+`;
 
-/** @type {Values & { isStarting: boolean, text?: string, protect?: string }} */
-const EMPTY = { name: "", memory: 1024, cpus: 1, type: "hvm", disk: "", cd: "", isStarting: true };
-const TYPES = [
-  ["hvm", "HVM: any operating system"],
-  ["pvh", "PVH: a modern Linux"],
-  ["pv", "PV: an older Linux"],
-];
-
-/**
- * A vm.cfg for the fields that the form has. Quotes cannot occur in them.
- * @param {Values} values
- */
-function writeConfig({ name, memory, cpus, type, disk, cd, network }) {
-  const clean = (/** @type {string} */ text) => text.trim().replace(/["\\\n]/g, "");
-  const disks = [
-    disk && `"${clean(disk)},raw,xvda,rw"`,
-    cd && `"${clean(cd)},raw,${type === "hvm" ? "hdc" : "xvdc"},cdrom"`,
-  ].filter(Boolean);
-  const lines = [`name = "${clean(name)}"`, `type = "${type}"`, `memory = ${memory}`, `vcpus = ${cpus}`];
-  if (disks.length) lines.push(`disk = [ ${disks.join(", ")} ]`);
-  if (network && network !== NO_NETWORK) lines.push(`vif = [ "bridge=${clean(network)}" ]`);
-  if (type === "hvm") lines.push(`vnc = 1`, `boot = "${cd ? "dc" : "c"}"`);
-  return `${lines.join("\n")}\n`;
-}
-
-/**
- * Asks where a machine with this vm.cfg would start.
- * @param {string} configuration @param {number} index
- */
-function usePlacement(configuration, index) {
-  const explain = (/** @type {AbortSignal} */ signal) => request("POST", "/explain", { body: { configuration }, signal });
-  const { value, problem } = useReading(explain, configuration, index);
-  return problem ? { problem } : { explanation: value };
-}
-
-/** @param {{ values: Values, change: (some: Partial<Values>) => void }} props */
-function Fields({ values, change }) {
-  /** @param {keyof Values} name */
-  const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ event) => change({ [name]: event.target.value });
-  return html`
-    <${Field}
-      label="Name"
-      value=${values.name}
-      onInput=${set("name")}
-      data-focus
-      required
-      pattern="[A-Za-z0-9][A-Za-z0-9._\\-]*"
-      placeholder="web02"
-    />
-    <div class="pair">
-      <${SizeField}
-        label="Memory"
-        least=${32}
-        required
-        value=${values.memory}
-        onAmount=${(memory) => memory && change({ memory })}
+/** @param {Editing} props */
+const ConfigSource = ({ values, change }) => html`
+  <${Card}>
+    <div class="fields">
+      <${Field}
+        label="vm.cfg"
+        rows="12"
+        class="code"
+        help="As for xm, xl and Oracle VM. The text sets the size, the disks and the networks."
+        ...${bound(values, change, "text")}
       />
-      <${Field} label="Virtual CPUs" type="number" min="1" value=${values.cpus} onInput=${set("cpus")} />
+      <label class="button file">
+        Open a file
+        <input type="file" class="hidden" onChange=${async ({ target }) => target.files[0] && change({ text: await target.files[0].text() })} />
+      </label>
     </div>
-    <${Field} label="Type" value=${values.type} options=${TYPES} onChange=${set("type")} />
-    ${values.type === "hvm" && html`<${HardwareFields} chosen=${values} former=${{ firmware: "bios" }} change=${change} />`}
-    <${Field}
-      label="Disk"
-      value=${values.disk}
-      onInput=${set("disk")}
-      placeholder="/OVS/disks/web02.img"
-      help="A file or device on the servers."
-    />
-    <${Field}
-      label="ISO file"
-      value=${values.cd}
-      onInput=${set("cd")}
-      placeholder="/OVS/iso/debian-12.iso"
-      help="It starts from the CD if there is one."
-    />
+  <//>
+`;
+
+/** @param {Editing & { way: Way, origin: Origin, view: PoolView }} props */
+function DiskFields({ way, origin, view, values, change }) {
+  const free = view.list("volumes").filter(({ kind, status, machines }) => kind === "disk" && status === "ready" && !machines.length);
+  const disks = free.map(({ name, sizeMiB }) => [name, `${name} (${size(sizeMiB)})`]);
+  const isTaken = values.volume && values.volume !== NONE && !free.some(({ name }) => name === values.volume);
+  return html`
+    ${way === "iso" && html`
+      <${Field}
+        label="Disk"
+        options=${[["", "A new disk"], ...disks, ...(isTaken ? [values.volume] : []), [NONE, "None"]]}
+        ...${bound(values, change, "volume")}
+      />
+    `}
+    ${way !== "import" && !values.volume && html`
+      <${SizeField}
+        label="Disk size"
+        unit="g"
+        value=${values.diskMiB}
+        least=${origin.diskMiB}
+        required=${way === "iso"}
+        placeholder=${origin.diskMiB && size(origin.diskMiB)}
+        help=${origin.diskMiB && `The template has ${size(origin.diskMiB)}. The disk can be larger.`}
+        onAmount=${(/** @type {number} */ diskMiB) => change({ diskMiB })}
+      />
+    `}
+    ${!values.volume && html`
+      <${RepositoryField} standard=${way === "template" ? "As for the template" : undefined} ...${bound(values, change, "repository")} />
+    `}
   `;
 }
 
 /**
- * Creates the machine, and starts it if wanted. A refused start leaves the machine, and its page says why.
- * @param {API.CreateMachine} body @param {boolean} isStarting @param {() => void} onCreated
+ * `imported`: the machine of a dry run.
+ * @param {Editing & { way: Way, origin: Origin, imported?: API.Import, view: PoolView }} props
  */
-async function create(body, isStarting, onCreated) {
-  const { machine } = await request("POST", "/vms", { body }).then(keepNotes).then(arrival);
-  onCreated();
-  if (isStarting) await act(machine, "start");
-  go(`/ui/vms/${part(machine.name)}`);
+function Fields({ way, origin, imported, view, values, change }) {
+  const editing = { values, change };
+  const isWritten = way === "config";
+  const standard = { template: "As in the template", iso: "The pool chooses", import: "Not specified", config: "As in the vm.cfg" }[way];
+  const [wasFilled] = useState(Boolean(values.maximumMemoryMiB || values.maximumVirtualCPUs || values.bootOrder || values.preferredServers));
+  const hasHardware = isWritten || origin.domainType === "hvm";
+  const sizes = `${origin.memoryMiB} ${origin.virtualCPUs}`;
+  return html`
+    <${NameFields} data-focus placeholder=${isWritten ? standard : "web02"} required=${!isWritten} ...${editing} />
+    <${GroupField} value=${values.group} onChange=${(event) => change({ group: event.target.value })} />
+    ${!isWritten && html`
+      <${SizeFields} key=${sizes} ...${editing} />
+      <${DiskFields} way=${way} origin=${origin} view=${view} ...${editing} />
+    `}
+    ${way === "import"
+      ? html`<${NetworkMappings} machine=${imported} ...${editing} />`
+      : html`<${NetworkFields} guest=${values} change=${change} standard=${standard} isWritten=${isWritten} />`}
+    ${hasHardware && html`
+      <${HardwareFields} chosen=${values} former=${origin} standard=${way === "iso" ? undefined : standard} change=${change} />
+    `}
+    <${CloudInitFields} guest=${values} change=${change} />
+    <${ProtectionField} ...${editing} />
+    <details open=${wasFilled}>
+      <summary>${isWritten ? "Servers and start order" : "Maxima, boot order, servers and start order"}</summary>
+      <div class="fields">
+        ${!isWritten && html`
+          <${MaximumFields} placeholder=${way === "import" ? "" : "The pool chooses"} ...${editing} />
+          ${hasHardware && html`<${BootField} standard=${standard} ...${editing} />`}
+        `}
+        <${StartFields} ...${editing} />
+      </div>
+    </details>
+    <${Check} label="Start it as soon as it is ready" ...${ticked(values, change, "start")} />
+  `;
 }
 
-/** @param {{ way: string, view: PoolView }} props */
-function ConfigForm({ way, view }) {
-  const [{ text, isStarting, protect, ...values }, change, forget] = useDraft("machine", EMPTY, ["userData"]);
-  const guest = { ...values, network: way === "config" ? undefined : values.network || NO_NETWORK };
-  const write = (/** @type {string} */ written) => change({ text: written });
+/** @param {{ way: Way, origin: Origin, values: Values, view: PoolView }} props */
+function Placement({ way, origin, values, view }) {
+  const { memoryMiB, virtualCPUs, network, preferredServers } = values;
+  const vif = way !== "import" && network && network !== NO_NETWORK ? `vif = [ "bridge=${network}" ]` : "";
+  const sketch = `name = "new-machine"\ntype = "${origin.domainType}"\nmemory = ${memoryMiB}\nvcpus = ${virtualCPUs}\n${vif}\n`;
+  const body = { configuration: way === "config" ? values.text : sketch, preferredServers };
+  const { value, problem } = useReading((signal) => request("POST", "/explain", { body, signal }), JSON.stringify(body), view.index);
+  return html`
+    <${Card} title="Where it would run">
+      ${problem ? html`<p class="note">${withRemedy(problem.message, problem.remedy)}</p>` : value && html`
+        <p class="note">${value.chosen ? html`It would start on <b>${value.chosen}</b>.` : "No server can start it now."}</p>
+        <${PlacementPicture} explanation=${value} />
+      `}
+      <p class="note">
+        ${size(view.pool?.free.memoryMiB)} of memory is free in the pool.
+        ${way !== "config" && " A repository that only some servers see can change the choice."}
+      </p>
+    <//>
+  `;
+}
+
+/**
+ * The kind of the source, its name, and the choices of that kind. A filled form never passes to another source by itself.
+ * @param {PoolView} view @param {Way[]} ways @param {Values} draft
+ */
+function sourceOf(view, ways, draft) {
+  const { query } = readRoute();
+  const templates = view.list("templates").filter(({ status }) => status === "ready");
+  const isos = view.list("volumes").filter(({ kind, status }) => kind === "iso" && status === "ready");
+  const wanted = query.get("from") ?? (query.has("template") ? "template" : (draft.way ?? (templates.length ? "template" : "iso")));
+  const way = ways.find((one) => one === wanted) ?? ways[0];
+  const choices = way === "template"
+    ? templates.map(({ name, description, memoryMiB }) => [name, "machines", name, description || `${size(memoryMiB)}, ready to start`])
+    : [...isos.map(({ name }) => [name, "storage", name, "Install by yourself"]), [NONE, "off", "No ISO file", "Use a disk or the network"]];
+  const drafted = draft.way === way ? draft.source : undefined;
+  const listed = query.get(way) || drafted || choices[0]?.[0];
+  return { way, choices, source: way === "config" ? "text" : way === "import" ? query.get("package") : listed };
+}
+
+/** @param {{ view: PoolView, ways: Way[] }} props */
+function Form({ view, ways }) {
+  const [draft, keep, forget] = useDraft("machine", /** @type {Values} */ ({}), ["userData"]);
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
-  const configuration =
-    way === "config" && text !== undefined ? text : writeConfig({ ...values, name: values.name || "new-machine" });
-  const { explanation, problem } = usePlacement(configuration, view.index);
+  const { way, source, choices } = sourceOf(view, ways, draft);
+  const fresh = draft.way === way && draft.source === source ? {} : OF_SOURCE;
+  const change = (/** @type {Values} */ some) => keep({ ...fresh, way, source, ...some });
+  const template = way === "template" ? view.named("templates", source) : undefined;
+  const file = way === "import" && view.named("volumes", source)?.status === "ready" ? view.named("volumes", source) : undefined;
+  /** @type {Values} */
+  const chosen = { ...draft, ...fresh, group: draft.group ?? file?.group };
+  const trial = useTrial(file, chosen);
+  // The stream has neither the firmware nor the operating system.
+  const read = async (/** @type {AbortSignal} */ signal) => template && get(`/templates/${part(source)}`, { consistency: "stale" }, signal);
+  const { value: detail } = useReading(read, template?.id);
+  /** @type {Origin} */
+  const origin = {
+    template: template && { ...template, ...(detail?.id === template.id && detail), diskMiB: template.disks[0]?.sizeMiB },
+    iso: choices.some(([value]) => value === source) ? BLANK : undefined,
+    import: trial.machine,
+    config: {},
+  }[way];
+  /** @type {Values} */
+  const values = {
+    ...USUAL,
+    name: trial.machine?.name,
+    description: trial.machine?.description,
+    memoryMiB: origin?.memoryMiB,
+    virtualCPUs: origin?.virtualCPUs,
+    diskMiB: way === "iso" ? 20480 : undefined,
+    text: sample(chosen.name),
+    // An installer on an ISO file seldom has cloud-init, and neither has Windows.
+    hasCloudInit: way === "template" && (chosen.os || origin?.os) !== "windows",
+    // The original of an import may still run.
+    start: way !== "import",
+    ...Object.fromEntries(Object.entries(chosen).filter(([, value]) => value !== undefined)),
+  };
+  const editing = { values, change };
+  const choose = (/** @type {string} */ name) => {
+    if (name !== source) keep({ ...OF_SOURCE, way, source: name });
+    setQuery({ [way]: "", from: way });
+  };
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setState({ isBusy: true });
-    const hardware = way !== "config" && values.type === "hvm" ? hardwareWish(values) : {};
-    const body = { configuration, ...hardware, ...protectionWish(protect), ...guestWish(guest) };
-    await create(body, isStarting, forget).catch((refusal) => setState({ problem: refusal }));
+    try {
+      const name = await create(way, source, values, trial.machine);
+      forget();
+      go(`/ui/vms/${part(name)}`);
+    } catch (problem) {
+      setState({ problem });
+    }
   };
+  // The browser cannot show its message for a field in a closed part.
+  const reveal = (/** @type {On<Event>} */ event) => event.target.closest("details")?.setAttribute("open", "");
+  const isReady = origin && (way !== "import" || trial.isShown) && !state.isBusy && !view.blockedReason;
   return html`
-    <form class="columns wide-first" onSubmit=${submit}>
-      <${Card}>
-        <div class="fields">
-          ${way === "config" ? html`
-            <${Field}
-              label="vm.cfg"
-              rows="16"
-              class="code"
-              value=${configuration}
-              onInput=${(event) => write(event.target.value)}
-              help="As for xm, xl and Oracle VM."
-            />
-            <label class="button file">
-              Open a file
-              <input type="file" class="hidden" onChange=${async (event) => write(await event.target.files[0].text())} />
-            </label>
-          ` : html`
-            <${Fields} values=${values} change=${change} />
-          `}
-          <${NetworkFields} guest=${guest} change=${change} isWritten=${way === "config"} />
-          <${CloudInitFields} guest=${guest} change=${change} />
-          <${ProtectionField} value=${protect ?? "auto"} onChange=${(event) => change({ protect: event.target.value })} />
-          <${Check} label="Start it now" checked=${isStarting} onChange=${(event) => change({ isStarting: event.target.checked })} />
-        </div>
-        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
-        <footer>
-          <a class="button" href="/ui/vms" onClick=${forget}>
-            Cancel
-          </a>
-          <button
-            type="submit"
-            class="button primary"
-            disabled=${state.isBusy || Boolean(view.blockedReason) || (way !== "config" && !values.name)}>
-            ${state.isBusy ? "Requested …" : "Create"}
-          </button>
-        </footer>
-      <//>
-      <${Card} title="Where it would run">
-        ${explanation && html`
-          <p class="note">
-            ${explanation.chosen ? html`
-              It would start on <b>${explanation.chosen}</b>.
-            ` : (
-              "No server can start it now. You can create it anyway."
-            )}
-          </p>
-          <${PlacementPicture} explanation=${explanation} />
+    <div class="chips" role="group" aria-label="Made from">
+      ${ways.map((id) => html`
+        <button key=${id} type="button" aria-pressed=${way === id} onClick=${() => setQuery({ from: id })}>${WAYS[id]}</button>
+      `)}
+    </div>
+    <div class="columns wide-first machine-form">
+      <div>
+        ${way === "config" && html`<${ConfigSource} ...${editing} />`}
+        ${way === "import" && html`<${PackageSource} view=${view} name=${source} />`}
+        ${(way === "template" || way === "iso") && (source ? html`
+          <${Sources} label=${WAYS[way]} choices=${choices} chosen=${source} choose=${choose} />
+        ` : html`
+          <${Card}>
+            <${Empty} icon="storage" title="No templates yet">Upload one in <a href="/ui/storage">Storage</a>.<//>
+          <//>
+        `)}
+        ${(origin || file) && html`
+          <form key=${`${way} ${source}`} onSubmit=${submit} oninvalidCapture=${reveal}>
+            <${Card} title="The machine">
+              <div class="fields">
+                ${file && html`<${PackageFields} file=${file} machine=${trial.machine} ...${editing} />`}
+                ${origin && html`<${Fields} way=${way} origin=${origin} imported=${trial.machine} view=${view} ...${editing} />`}
+                ${file && html`
+                  <${Check}
+                    label="Give it a new UUID and new MAC addresses"
+                    help="Choose this if the original keeps running."
+                    ...${ticked(values, change, "newIdentity")}
+                  />
+                  <p class="note">
+                    Keep this tab open until the disks are ready. It then deletes the uploaded file, or after a failure the machine.
+                  </p>
+                `}
+              </div>
+              <${Notes} notes=${trial.isShown && !state.problem && trial.machine.obstacles} />
+              <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
+              <${ProblemBox} problem=${!state.problem && trial.problem} />
+              <footer>
+                <a class="button" href="/ui/vms" onClick=${forget}>Cancel</a>
+                <button type="submit" class="button primary" disabled=${!isReady}>
+                  ${state.isBusy ? "Requested …" : file ? "Import" : "Create"}
+                </button>
+              </footer>
+            <//>
+          </form>
         `}
-        ${problem && html`<p class="note">${withRemedy(problem.message, problem.remedy)}</p>`}
-        <p class="note">${size(view.pool?.free.memoryMiB)} of memory is free in the pool.</p>
-      <//>
-    </form>
+      </div>
+      <div>
+        ${trial.machine && html`<${Card} title="In the package"><${Preview} machine=${trial.machine} /><//>`}
+        ${origin && html`<${Placement} way=${way} origin=${origin} values=${values} view=${view} />`}
+      </div>
+    </div>
   `;
 }
 
 export function NewMachineScreen() {
   const view = usePool();
-  const { features } = useSession();
-  const ways = [
-    ...(features.includes("storage") ? [["template", "From a template or CD"]] : []),
-    ["form", "By hand"],
-    ["config", "From a vm.cfg"],
-    ...(features.includes("storage") ? [["import", "Import"]] : []),
-  ];
-  const way = readRoute().query.get("from") ?? ways[0][0];
+  const ways = useSession().features.includes("storage") ? Object.keys(WAYS) : ["config"];
   return html`
     <p class="crumbs">
       <a href="/ui/vms">Machines</a>
     </p>
     <${Heading} title="New machine" />
-    <div class="chips" role="group" aria-label="Made from">
-      ${ways.map(([id, word]) => html`
-        <button key=${id} type="button" aria-pressed=${way === id} onClick=${() => setQuery({ from: id })}>
-          ${word}
-        </button>
-      `)}
-    </div>
-    <${way === "template" ? TemplateForm : way === "import" ? ImportForm : ConfigForm} way=${way} view=${view} />
+    ${view.isComplete ? html`<${Form} view=${view} ways=${ways} />` : html`<div class="skeleton"></div>`}
   `;
 }

@@ -7,7 +7,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Field, FormDialog, Menu } from "../components/dialog.js";
+import { Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { OwnAccount } from "./own-account.js";
 
@@ -18,6 +18,8 @@ const ROLES = [
   ["administrator", "Administrator: can do everything"],
   ["monitor", "Monitor: reads the metrics"],
 ];
+const SIGHTS = [["all", "The whole pool"], ["groups", "Only the machines of its groups"]];
+const LIFETIMES = [1, 7, 30, 90, 365].map((days) => [String(days * 86400), `In ${count(days, "day")}`]);
 /** @type {Record<API.Account["status"], Look>} */
 const STATUSES = {
   active: { word: "Active", symbol: "done", tone: "good" },
@@ -29,12 +31,16 @@ const list = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /** @param {{ account?: API.Account, onClose: () => void }} props */
 function AccountDialog({ account, onClose }) {
+  const [shownRole, setShownRole] = useState(account?.role ?? "user");
+  const hasSignOn = useSession().singleSignOn || Boolean(account?.ssoSubject);
   const submit = async (/** @type {Form} */ form) => {
     const groups = list(form.get("groups"));
     const role = /** @type {API.Account["role"]} */ (form.get("role"));
+    const ttlSeconds = Number(form.get("lifetime")) || undefined;
+    const seesWholePool = form.get("sight") ? form.get("sight") === "all" : undefined;
     if (!account)
       return request("POST", "/accounts", {
-        body: { name: form.get("name"), role, groups, password: form.get("password") },
+        body: { name: form.get("name"), role, groups, password: form.get("password"), ttlSeconds, seesWholePool },
       });
     const addGroups = groups.filter((group) => !account.groups.includes(group));
     const removeGroups = account.groups.filter((group) => !groups.includes(group));
@@ -43,6 +49,10 @@ function AccountDialog({ account, onClose }) {
         ...(role !== account.role && { role }),
         ...(addGroups.length && { addGroups }),
         ...(removeGroups.length && { removeGroups }),
+        ...(form.get("lifetime") === "never" && { isPermanent: true }),
+        ...(hasSignOn && form.get("subject") !== (account.ssoSubject ?? "") && { ssoSubject: form.get("subject") }),
+        ttlSeconds,
+        seesWholePool,
       },
     });
   };
@@ -53,7 +63,10 @@ function AccountDialog({ account, onClose }) {
       onClose=${onClose}
       onSubmit=${submit}>
       ${!account && html`<${Field} label="Name" name="name" required data-focus pattern="[A-Za-z0-9._\\-]{1,64}" />`}
-      <${Field} label="Role" name="role" value=${account?.role ?? "user"} options=${ROLES} />
+      <${Field} label="Role" name="role" value=${shownRole} options=${ROLES} onInput=${(event) => setShownRole(event.target.value)} />
+      ${shownRole === "viewer" && html`
+        <${Field} label="It sees" name="sight" options=${[["", account ? "As before" : "Its groups, or without groups all"], ...SIGHTS]} />
+      `}
       <${Field}
         label="Groups"
         name="groups"
@@ -61,6 +74,14 @@ function AccountDialog({ account, onClose }) {
         placeholder="shop, lab"
         help="Members of a group share its machines."
       />
+      <${Field}
+        label="It expires"
+        name="lifetime"
+        options=${[...(account?.expiresAt ? [["", "As before"], ["never", "Never"]] : [["", "Never"]]), ...LIFETIMES]}
+      />
+      ${account && hasSignOn && html`
+        <${Field} label="Subject for single sign-on" name="subject" value=${account.ssoSubject} help="Empty: no single sign-on." />
+      `}
       ${!account && html`
         <${Field}
           label="First password"
@@ -81,7 +102,11 @@ function GroupDialog({ group, onClose }) {
   const submit = (/** @type {Form} */ form) => {
     const name = form.get("name");
     /** @type {API.ChangeGroup} */
-    const limits = { memoryLimitMiB: Number(form.get("memory")) * 1024, virtualCPULimit: Number(form.get("cpus")) };
+    const limits = {
+      memoryLimitMiB: Number(form.get("memory")) * 1024,
+      virtualCPULimit: Number(form.get("cpus")),
+      diskLimitMiB: Number(form.get("disk")),
+    };
     if (!group) return request("POST", "/groups", { body: { ...limits, name } });
     return request("PATCH", `/groups/${part(group.name)}`, { body: { ...limits, name: name === group.name ? undefined : name } });
   };
@@ -101,6 +126,14 @@ function GroupDialog({ group, onClose }) {
         help="For all its running machines together. 0 is no limit."
       />
       <${Field} label="Limit of virtual CPUs" name="cpus" type="number" min="0" value=${group?.virtualCPULimit ?? 0} />
+      <${SizeField}
+        label="Disk limit"
+        name="disk"
+        unit="g"
+        least=${0}
+        value=${group?.diskLimitMiB}
+        help="For all its disks together. Empty: no limit."
+      />
     <//>
   `;
 }
@@ -219,6 +252,7 @@ function Groups({ groups, isAdministrator, again, run }) {
               <th>Machines</th>
               <th>Memory</th>
               <th>Virtual CPUs</th>
+              <th>Disks</th>
               <th>
                 <span class="hidden">Actions</span>
               </th>
@@ -236,6 +270,7 @@ function Groups({ groups, isAdministrator, again, run }) {
                 </td>
                 <td>${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
                 <td>${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
+                <td>${limit(group.usedDiskMiB, group.diskLimitMiB, size)}</td>
                 <td>
                   ${isAdministrator && html`
                     <${Menu}

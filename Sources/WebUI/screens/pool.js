@@ -102,7 +102,7 @@ export function PoolScreen() {
       <${SliderButton} />
       ${!view.isPast && session.account?.seesWholePool && html`<a class="button" href="/ui/rehearsal">Rehearse a fault</a>`}
       ${mayAct(session, "user") && !view.isPast && html`
-        <a class="button primary" href="/ui/vms/new">
+        <a class="button primary" href="/ui/new-machine">
           <${Icon} name="plus" size=${16} />
           New machine
         </a>

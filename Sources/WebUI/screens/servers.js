@@ -1,5 +1,6 @@
 // All servers with their load, and the rules between machines.
 import { html, useState } from "../base/preact.js";
+import { listOf, without } from "../base/addresses.js";
 import { part, request } from "../base/api.js";
 import { rebootNote } from "../base/maintenance.js";
 import { usePool } from "../base/pool.js";
@@ -126,9 +127,31 @@ function RuleDialog({ onClose }) {
   `;
 }
 
+/** @param {{ rule: API.Rule, onClose: () => void }} props */
+function ChangeRuleDialog({ rule, onClose }) {
+  const send = (/** @type {Form} */ form) => {
+    const [machines, tags] = [listOf(form.get("machines")), listOf(form.get("tags"))];
+    const body = {
+      strength: /** @type {API.Rule["strength"]} */ (form.get("strength")),
+      ...{ addMachines: without(machines, rule.machines), removeMachines: without(rule.machines, machines) },
+      ...{ addTags: without(tags, rule.tags), removeTags: without(rule.tags, tags) },
+    };
+    return request("PATCH", `/rules/${part(rule.name)}`, { body });
+  };
+  const strengths = [["hard", "Hard: it prevents starts"], ["soft", "Soft: it only influences the choice of the server"]];
+  return html`
+    <${FormDialog} title=${`Change rule ${rule.name}`} action="Save" onClose=${onClose} onSubmit=${send}>
+      <${Field} label="Strength" name="strength" value=${rule.strength} options=${strengths} />
+      <${Field} label="Machines" name="machines" value=${rule.machines.join(", ")} data-focus />
+      <${Field} label="And all machines with a tag" name="tags" value=${rule.tags.join(", ")} />
+    <//>
+  `;
+}
+
 /** @param {{ view: PoolView, canAct: boolean }} props */
 function Rules({ view, canAct }) {
   const [isCreating, setIsCreating] = useState(false);
+  const [edited, setEdited] = useState(/** @type {API.Rule} */ (null));
   const rules = view.list("rules");
   return html`
     <${Card}
@@ -178,6 +201,7 @@ function Rules({ view, canAct }) {
                 </td>
                 <td>
                   ${canAct && html`
+                    <${IconButton} icon="edit" label=${`Change rule ${rule.name}`} onClick=${() => setEdited(rule)} />
                     <${IconButton}
                       icon="trash"
                       label=${`Delete rule ${rule.name}`}
@@ -194,6 +218,7 @@ function Rules({ view, canAct }) {
           Rules keep machines on the same server, or apart.
         <//>
       `}
+      ${edited && html`<${ChangeRuleDialog} rule=${edited} onClose=${() => setEdited(null)} />`}
       ${isCreating && html`<${RuleDialog} onClose=${() => setIsCreating(false)} />`}
     <//>
   `;

@@ -7,7 +7,7 @@ import { readTheme, setTheme } from "../base/theme.js";
 import { duration } from "../base/words.js";
 import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Field, FormDialog } from "../components/dialog.js";
+import { Check, Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { AvailabilityCard } from "../components/protection.js";
 import { CertificateCard } from "./certificate.js";
@@ -48,6 +48,7 @@ function SettingsDialog({ settings, onClose }) {
       voters: form.get("chosen").split(/[\s,]+/).filter(Boolean),
       allowDiskPaths: added.length ? added : undefined,
       disallowDiskPaths: removed.length ? removed : undefined,
+      correctTime: form.has("time") || undefined,
     };
     return request("PATCH", "/pool/settings", { body: changes, match: `"${settings.changedAt}"` });
   };
@@ -82,6 +83,7 @@ function SettingsDialog({ settings, onClose }) {
         value=${settings.allowedDiskPaths?.join("\n")}
         help="Users may use every file there as a disk."
       />
+      <${Check} name="time" label="Correct the time of the pool" help="Only after a wrong clock has put it ahead." />
     <//>
   `;
 }

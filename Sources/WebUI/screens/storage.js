@@ -14,8 +14,9 @@ import { Exports } from "../components/export-parts.js";
 import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
 import { Icon, Status } from "../components/icon.js";
 import { Notes } from "../components/network-parts.js";
+import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
-import { LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
+import { CopyDialog, LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
 import { TemplateImportDialog } from "./new-from-package.js";
 
@@ -36,8 +37,10 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       onClose=${onClose}
       onSubmit=${async (form) => {
         /** @type {API.CreateVolume} */
-        const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
-        if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
+        const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined, ...ownerWish(form) };
+        if (form.get("url"))
+          return request("POST", "/volumes", { body: { ...fields, url: form.get("url"), sha256: form.get("sha256") || undefined } });
+        if (form.get("sha256")) throw new Problem({ title: "The checksum needs an address", detail: "The pool checks only fetched files." });
         if (!files.length) throw new Problem({ title: "No file is chosen", detail: "Choose a file first." });
         setShare(0);
         return upload(joined(files), fields, setShare).finally(() => setShare(null));
@@ -59,8 +62,11 @@ function UploadDialog({ kind, mayFetch, onClose }) {
           placeholder="https://…"
           onChange=${(event) => !name && setName(plainName(event.target.value.split("/").pop()))}
         />
+        <${Field} label="SHA-256 of the fetched file (optional)" name="sha256" pattern="[0-9a-fA-F]{64}" title="64 hexadecimal digits" />
       `}
       <${Field} label="Name" name="name" value=${name} onInput=${(event) => setName(event.target.value)} required />
+      <${GroupField} />
+      <${RepositoryField} />
       ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
       <${UploadProgress} share=${share} />
     <//>
@@ -105,9 +111,10 @@ function DeleteDialog({ volume, onClose }) {
 /**
  * Makes a disk from each disk image in an uploaded file. The file stays until somebody deletes it. `made`: the images that an earlier attempt
  * has used.
- * @param {Unpacking} unpacking @param {string} name @param {boolean} isRaw
+ * @param {Unpacking} unpacking @param {Form} form
  */
-async function makeDisks({ file, made }, name, isRaw) {
+async function makeDisks({ file, made }, form) {
+  const [name, isRaw] = [form.get("name"), form.has("raw")];
   // The server explains why a file without any disk image is refused.
   /** @type {Partial<API.PackageMember>[]} */
   const images = file.contents.members.length ? file.contents.members : [{}];
@@ -115,7 +122,7 @@ async function makeDisks({ file, made }, name, isRaw) {
     if (made.has(index)) continue;
     const own = index ? `${name}-${index + 1}` : name;
     const format = isRaw && image.unrecognised ? "raw" : undefined;
-    await request("POST", "/volumes", { body: { name: own, importFrom: file.name, member: image.name, format } });
+    await request("POST", "/volumes", { body: { name: own, importFrom: file.name, member: image.name, format, ...ownerWish(form) } });
     made.add(index);
   }
 }
@@ -144,7 +151,7 @@ function Packages({ view, canAct }) {
           </div>
           <${Status} status=${storageStatus(file.status)} note=${file.cause} />
           ${canAct && file.status === "ready" && html`
-            <a class="button small" href=${`/ui/vms/new?from=import&package=${part(file.name)}`}>
+            <a class="button small" href=${`/ui/new-machine?from=import&package=${part(file.name)}`}>
               Make a machine
             </a>
             <${Button} kind="small" onClick=${() => setOriginal(file)}>
@@ -166,8 +173,10 @@ function Packages({ view, canAct }) {
         title=${`Make a disk from ${dialog.file.name}`}
         action="Create"
         onClose=${() => setDialog(null)}
-        onSubmit=${(form) => makeDisks(dialog, form.get("name"), form.has("raw"))}>
+        onSubmit=${(form) => makeDisks(dialog, form)}>
         <${Field} label="Name" name="name" value=${`${dialog.file.name}-disk`} required data-focus />
+        <${GroupField} value=${dialog.file.group} />
+        <${RepositoryField} />
         ${dialog.file.contents.members.some((image) => image.unrecognised) && html`
           <${Check} name="raw" label="Use it as raw data" help="It has no known and complete partition table or file system." />
         `}
@@ -182,7 +191,7 @@ function Packages({ view, canAct }) {
 /** @param {{ view: PoolView, kind: "disk" | "iso", canAct: boolean, canApprove: boolean, run: Run }} props */
 function Volumes({ view, kind, canAct, canApprove, run }) {
   /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
-  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean }} */ (null));
   const [begun, setBegun] = useState(/** @type {number} */ (null));
   const volumes = view
     .list("volumes")
@@ -198,6 +207,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       ],
     kind === "disk" && ["Make it larger", "edit", () => setDialog({ volume, isGrowing: true })],
     volume.kind === "disk" && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
+    volume.kind === "disk" && ["Copy", "copy", () => setDialog({ volume, isCopying: true })],
     ["Rename, or give to a group", "edit", () => setDialog({ volume, isChanging: true })],
     isDeletable(volume) && menuItem("delete-volume", () => setDialog({ volume, isDeleting: true })),
   ];
@@ -280,10 +290,11 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
             })
           }>
           <${Field} label="Name" name="name" value=${dialog.volume.name} required data-focus help="Its file keeps its path." />
-          <${Field} label="Group" name="group" value=${dialog.volume.group ?? ""} required=${Boolean(dialog.volume.group)} />
+          <${GroupField} value=${dialog.volume.group} isKept standard=${dialog.volume.group ? undefined : "None"} />
         <//>
       `}
       ${dialog?.isMoving && html`<${MoveDialog} volume=${dialog.volume} view=${view} onTask=${setBegun} onClose=${() => setDialog(null)} />`}
+      ${dialog?.isCopying && html`<${CopyDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog && !dialog.isUpload && !dialog.volume && html`
         <${FormDialog}
@@ -291,10 +302,12 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           action="Create"
           onClose=${() => setDialog(null)}
           onSubmit=${(form) =>
-            request("POST", "/volumes", { body: { name: form.get("name"), sizeMiB: Number(form.get("size")) } })
+            request("POST", "/volumes", { body: { name: form.get("name"), sizeMiB: Number(form.get("size")), ...ownerWish(form) } })
           }>
           <${Field} label="Name" name="name" required data-focus />
           <${SizeField} label="Size" name="size" unit="g" value=${20480} required />
+          <${GroupField} />
+          <${RepositoryField} />
         <//>
       `}
     <//>
@@ -346,7 +359,7 @@ function Templates({ view, canAct, canApprove, run }) {
                 <${Menu}
                   label=${`Actions for ${template.name}`}
                   items=${[
-                    template.status === "ready" && ["New machine", "plus", () => go(`/ui/vms/new?template=${part(template.name)}`)],
+                    template.status === "ready" && ["New machine", "plus", () => go(`/ui/new-machine?template=${part(template.name)}`)],
                     (canApprove || !template.approved) &&
                       ["Change", "edit", () => run(get(`/templates/${part(template.name)}`).then(setEdited))],
                     canApprove &&
@@ -432,7 +445,12 @@ function Repositories({ view, canApprove }) {
           onClose=${() => setIsAdding(false)}
           onSubmit=${(form) =>
             request("POST", "/repositories", {
-              body: { name: form.get("name"), [form.get("kind")]: form.get("place"), takeOver: form.has("takeOver") },
+              body: {
+                name: form.get("name"),
+                ...(form.get("kind") === "path" ? { path: form.get("place") } : { thinPool: form.get("place") }),
+                server: form.get("server") || undefined,
+                takeOver: form.has("takeOver"),
+              },
             })
           }>
           <${Field} label="Name" name="name" required data-focus />
@@ -445,6 +463,11 @@ function Repositories({ view, canApprove }) {
             ]}
           />
           <${Field} label="Place on the servers" name="place" placeholder="/OVS" required />
+          <${Field}
+            label="Server that sets it up"
+            name="server"
+            options=${[["", "Any that sees the place"], ...view.list("servers").map(({ name }) => name)]}
+          />
           <${Check} name="takeOver" label="Take it over from another pool" help="The machines of that pool must not run any more." />
         <//>
       `}

@@ -1,0 +1,50 @@
+// The imports that this tab has begun. The tab ends them as the command line does, also after a reload.
+import { act } from "./actions.js";
+import { part, request } from "./api.js";
+import { now } from "./pool.js";
+import { go } from "./route.js";
+
+/**
+ * `machine`: its number. `keepsFile`: other machines still need the package.
+ * @typedef {{ machine: number, task?: number, file: string, keepsFile: boolean, start: boolean }} Begun
+ */
+
+const PLACE = "imports";
+/** @type {Begun[]} */
+let begun = JSON.parse(sessionStorage.getItem(PLACE) ?? "[]");
+
+/** @param {Begun[]} imports */
+function store(imports) {
+  begun = imports;
+  sessionStorage.setItem(PLACE, JSON.stringify(imports));
+}
+
+/** @param {Begun} ended @param {boolean} isDone */
+async function end({ machine: id, task, file, keepsFile, start }, isDone) {
+  const machine = now.machines.get(id);
+  if (isDone) {
+    if (machine && start) act(machine, "start");
+    if (!keepsFile) await request("DELETE", `/volumes/${part(file)}`);
+  } else if (machine) {
+    // The package stays, so the next attempt needs no upload.
+    if (location.pathname === `/ui/vms/${part(machine.name)}`) go(`/ui/new-machine?from=import&package=${part(file)}&failed=${task}`);
+    await request("DELETE", `/vms/${part(machine.name)}`, { query: { disks: "true" }, reason: "The import did not complete." });
+  }
+}
+
+function check() {
+  for (const one of begun) {
+    const task = now.tasks.get(one.task);
+    if (one.task && !(now.isComplete && task?.endedAt)) continue;
+    store(begun.filter((other) => other !== one));
+    // After a refusal, the lists still show the machine or the package, and people can delete it there.
+    end(one, !task || task.status === "done").catch(() => {});
+  }
+}
+now.subscribe(check);
+
+/** @param {Begun} one */
+export function followImport(one) {
+  store([...begun, one]);
+  check();
+}

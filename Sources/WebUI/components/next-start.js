@@ -1,0 +1,52 @@
+// A change that waits for the next start of its machine.
+import { html } from "../base/preact.js";
+import { allows, changeAtOnce } from "../base/actions.js";
+import { part, request } from "../base/api.js";
+import { size } from "../base/words.js";
+import { Button } from "./basics.js";
+import { FIRMWARES, SYSTEMS } from "./hardware-fields.js";
+import { Icon } from "./icon.js";
+import { attemptOn } from "./machine-parts.js";
+import { bootWords } from "./setting-fields.js";
+
+/** @param {Omit<API.Machine["nextStart"], "configuration">} values */
+const facts = (values) => [
+  ["Memory", size(values.memoryMiB)],
+  ["Virtual CPUs", values.virtualCPUs],
+  ["Maximum memory", size(values.maximumMemoryMiB)],
+  ["Maximum CPUs", values.maximumVirtualCPUs],
+  ["Boot order", bootWords(values.bootOrder) || "not specified"],
+  ["Firmware", FIRMWARES[values.firmware]],
+  ["Operating system", SYSTEMS[values.os] ?? "not specified"],
+  ["Display", values.asksForDisplay ? "on" : "off"],
+];
+
+/**
+ * `detail`: the answer about the single machine. Only that has the values.
+ * @param {{ machine: API.Machine, detail?: API.Machine, canAct?: boolean }} props
+ */
+export function NextStartNotice({ machine, detail, canAct }) {
+  if (!machine.hasNextStart) return null;
+  const present = detail?.nextStart && facts({ asksForDisplay: false, ...detail, ...detail.requirements });
+  const lines = present && facts(detail.nextStart)
+    .map(([word, value], index) => value !== present[index][1] && `${word}: ${present[index][1]} → ${value}`)
+    .filter(Boolean);
+  const send = () => request("PATCH", `/vms/${part(machine.name)}`, { body: { discardNextStart: true } });
+  return html`
+    <div class="advice next-start" role="status">
+      <${Icon} name="clock" />
+      <div>
+        <strong>A change waits for the next start.</strong>
+        ${lines && (lines.length ? lines : ["The vm.cfg changes."]).map((line) => html`<p key=${line}>${line}</p>`)}
+      </div>
+      ${canAct && html`
+        <span>
+          ${allows(machine, "reboot") && html`
+            <${Button} kind="small" icon="reboot" onClick=${() => attemptOn(machine, "reboot", { isOwnPage: true })}>Reboot now<//>
+          `}
+          <${Button} kind="small" onClick=${() => changeAtOnce(machine, "Discard", send)}>Discard<//>
+        </span>
+      `}
+    </div>
+  `;
+}

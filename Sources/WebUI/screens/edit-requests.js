@@ -1,0 +1,113 @@
+// Finds out what the form of a machine changes and when that takes effect, and sends it.
+import { change } from "../base/actions.js";
+import { without } from "../base/addresses.js";
+import { Problem, part, request } from "../base/api.js";
+import { arrival, now as live } from "../base/pool.js";
+
+/** @typedef {{ key: string, value: string | null, isNew?: boolean }} TagChange `null` removes the tag. */
+/**
+ * @typedef {import("../components/setting-fields.js").Settings & API.AssignMachine
+ *   & Pick<API.ChangeMachine, "firmware" | "os" | "display" | "onCrash" | "force"> & { rules?: string[], tags?: TagChange[] }} Values
+ */
+/** @typedef {keyof typeof WORDS} Name */
+
+export const WORDS = {
+  name: "name", description: "description", group: "group", owner: "owner", memoryMiB: "memory", virtualCPUs: "virtual CPUs",
+  maximumMemoryMiB: "maximum memory", maximumVirtualCPUs: "maximum CPUs", os: "operating system", firmware: "firmware",
+  bootOrder: "boot order", display: "display", onCrash: "action after a crash", protect: "protection",
+  preferredServers: "preferred servers", autostart: "automatic start", startOrder: "start order", startDelaySeconds: "delay",
+  rules: "rules", tags: "tags",
+};
+
+/**
+ * The values that the machine has at its next start.
+ * @param {API.Machine} machine @param {API.Rule[]} rules
+ * @returns {Values}
+ */
+export function valuesOf(machine, rules) {
+  const { name, description = "", group, owner, autostart, startOrder, startDelaySeconds, requirements } = machine;
+  const { memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs } = machine.nextStart ?? requirements;
+  const { os, firmware, bootOrder, asksForDisplay } = machine.nextStart ?? machine;
+  return {
+    ...{ name, description, group, owner, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder },
+    ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash },
+    protect: machine.protection?.setting ?? "auto",
+    preferredServers: [...machine.preferredServers].sort(),
+    rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),
+  };
+}
+
+/**
+ * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect.
+ * @param {API.Machine} machine @param {Values} former @param {Values} changes @param {API.Tag[]} tags
+ */
+export function planOf(machine, former, changes, tags) {
+  const valueOf = (/** @type {string} */ key) => tags.find((tag) => tag.key === key)?.value ?? null;
+  const all = { ...changes, tags: changes.tags?.filter(({ key, value }) => value !== valueOf(key)) };
+  const names = /** @type {Name[]} */ (Object.keys(WORDS))
+    .filter((name) => all[name] !== undefined && String(all[name]) !== String(former[name] ?? ""));
+  /** @type {Values} */
+  const changed = Object.fromEntries(names.map((name) => [name, all[name]]));
+  const present = machine.requirements;
+  const isOn = Boolean(machine.server) || machine.status === "Suspended";
+  const canResize = machine.operations.includes("resize");
+  const losesMuch = isOn && canResize && changed.memoryMiB * 2 < present.memoryMiB;
+  /** @type {{ [name in Name]?: boolean }} */
+  const needsRestart = {
+    memoryMiB: !canResize || changed.memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
+    virtualCPUs: !canResize || changed.virtualCPUs > present.maximumVirtualCPUs,
+    ...{ maximumMemoryMiB: true, maximumVirtualCPUs: true, bootOrder: true, display: true, firmware: true, os: true },
+  };
+  const later = names.filter((name) => isOn && needsRestart[name]);
+  return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch };
+}
+
+/** @param {object} body */
+const hasValues = (body) => Object.values(body).some((value) => value !== undefined);
+
+/**
+ * The pool takes the changes in several requests. If it refuses one of them, the problem says that the earlier ones are saved.
+ * @param {API.Machine} machine @param {Values} former @param {ReturnType<typeof planOf>} plan @param {string} reason
+ */
+export async function save(machine, former, { changed, now, later, losesMuch }, reason) {
+  const path = /** @type {const} */ (`/vms/${part(machine.name)}`);
+  const { name, group, owner, rules, tags = [] } = changed;
+  if (name && live.named("machines", name)) throw new Problem({ title: "The name is taken", detail: `Another machine is called ${name}.` });
+  if (new Set(tags.filter(({ value }) => value !== null).map(({ key }) => key)).size < tags.filter(({ value }) => value !== null).length)
+    throw new Problem({ title: "Two tags have the same key", detail: "Remove one of them." });
+  const { description, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder, display, onCrash } = changed;
+  const { protect, preferredServers, autostart, startOrder, startDelaySeconds } = changed;
+  const settings = {
+    ...{ description, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder, display, onCrash },
+    ...{ protect, preferredServers, autostart, startOrder, startDelaySeconds },
+    ...(rules && { addRules: without(rules, former.rules), removeRules: without(former.rules, rules) }),
+  };
+  const sizes = {
+    memoryMiB: now.includes("memoryMiB") ? memoryMiB : undefined,
+    virtualCPUs: now.includes("virtualCPUs") ? virtualCPUs : undefined,
+    force: (losesMuch && now.includes("memoryMiB")) || undefined,
+  };
+  // A saved change gets the new size too. Otherwise the next start could bring the former size back.
+  const isSaved = later.length > 0 || (Boolean(machine.nextStart) && hasValues(sizes));
+  const direct = isSaved ? sizes : { ...settings, ...sizes };
+  const steps = [
+    isSaved && (() => request("PATCH", path, { body: { ...settings, atNextStart: true }, reason })),
+    hasValues(direct) && (() => change(machine, "Change", () => request("PATCH", path, { body: direct, reason }))),
+    ...tags.map(({ key, value }) => () =>
+      value === null
+        ? request("DELETE", `${path}/tags/${part(key)}`, { reason })
+        : request("PUT", `${path}/tags/${part(key)}`, { body: value, reason })),
+    (group || owner) && (() => request("POST", `${path}/assign`, { body: { group, owner }, reason })),
+    name && (() => request("PATCH", path, { body: { name }, reason })),
+  ].filter(Boolean);
+  let last;
+  for (const [done, step] of steps.entries()) {
+    try {
+      last = await step();
+    } catch (problem) {
+      if (done) problem.message += " Some of your other changes are saved. The form lists the remaining ones.";
+      throw problem;
+    }
+  }
+  if (last) await arrival(last);
+}
