@@ -67,7 +67,7 @@ def other_screens(page, turn):
     page.keyboard.press("Escape")
     visit(f"vms/web{4 * turn:05}", ".card.state")
     yield "requested state", clicked(".heading button", "Start"), "!" + has_text(".state .status", "Off")
-    visit("vms/new?from=config", "textarea")
+    visit("new-machine?from=config", "textarea")
     for memory, text in ((900_000, "No server can start"), (64, "It would start on")):
         yield "explain while typing", typed("textarea", f"name = 'typed'; memory = {memory}"), has_text("main", text)
     visit("vms/web01", ".card.state")

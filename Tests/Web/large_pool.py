@@ -14,6 +14,7 @@ TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".s
 META = {"meta": {"index": 1, "master": "xen01", "term": 1}}
 ACCOUNT = {"name": "anna", "role": "administrator", "groups": [], "status": "active", "hasPassword": True, "hasCertificate": False,
            "isYours": True, "seesWholePool": True, "tokenCount": 0}
+EXPLANATION = {"machine": "new-machine", "servers": []} | META
 SESSION = {"features": ["storage"], "singleSignOn": False, "account": ACCOUNT} | META
 TONES = ["Running"] * 16 + ["PoweredOff"] * 3 + ["Paused"]
 BATCH = 0.1
@@ -90,6 +91,8 @@ class ImaginedPool:
                 return next((document for document in self.lists["templates"] if document["name"] == name), {})
             case ["networks"]:
                 return {"networks": []}
+            case ["groups"]:
+                return {"groups": []}
             case ["accounts", _, "ssh-keys"]:
                 return {"keys": []}
         return {"events": [], "through": 1}
@@ -128,6 +131,14 @@ class ImaginedHandler(BaseHTTPRequestHandler):
         else:
             file = PAGES / (path.removeprefix("/ui/assets/") if path.startswith("/ui/assets/") else "index.html")
             self.reply(TYPES[file.suffix], file.read_bytes())
+
+    def do_POST(self):
+        """The form for a new machine asks where it would run."""
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path == "/v1/explain":
+            self.reply("application/json", json.dumps(EXPLANATION).encode())
+        else:
+            self.send_error(405)
 
     def reply(self, kind, body):
         self.send_response(200)

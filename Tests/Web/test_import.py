@@ -41,7 +41,7 @@ def packages(page):
 
 def test_a_folder_of_esxi(tab, pool, tmp_path):
     screen = tab()
-    page = screen.open("vms/new?from=import")
+    page = screen.open("new-machine?from=import")
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     page.get_by_role("button", name="Upload").click()
     preview = page.locator(".card", has=page.locator(".facts"))
@@ -55,6 +55,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     for network in ("VM Network", "Backup"):
         page.get_by_label(f'Network for "{network}"').select_option("xenbr0")
     page.get_by_label("Name", exact=True).fill("erp2")
+    page.get_by_label("Memory", exact=True).fill("96 MB")
     expect(preview).to_contain_text("erp2")
     assert not findings(page)
     page.locator("footer").get_by_role("button", name="Import").click()
@@ -63,7 +64,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     expect(page.locator(".state")).to_contain_text("sound")
     eventually(lambda: not packages(page))
     machine = shown(pool, "vm", "show", "erp2")
-    assert (machine["firmware"], machine["os"]) == ("uefi", "windows")
+    assert (machine["firmware"], machine["os"], machine["requirements"]["memoryMiB"]) == ("uefi", "windows", 96)
     assert [interface["mac"] for interface in machine["requirements"]["interfaces"]] == ["00:0c:29:94:89:23", "00:0c:29:94:89:2d"]
     assert Path(machine["requirements"]["diskPaths"][0]).read_bytes() == DISK
     screen.check()
@@ -71,9 +72,30 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     pool.run("vm", "rm", "erp2", "--disks")
 
 
+def test_a_failed_import_leaves_no_machine(tab, pool, tmp_path):
+    screen = tab()
+    page = screen.open("new-machine?from=import")
+    page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
+    page.get_by_role("button", name="Upload").click()
+    for network in ("VM Network", "Backup"):
+        page.get_by_label(f'Network for "{network}"').select_option("xenbr0")
+    page.get_by_label("Name", exact=True).fill("torn")
+    [package] = packages(page)
+    Path(shown(pool, "disk", "show", package)["path"]).write_bytes(b"")
+
+    page.locator("footer").get_by_role("button", name="Import").click()
+
+    expect(page).to_have_url(re.compile("/ui/new-machine.*failed=[0-9]"), timeout=15000)
+    expect(page.get_by_role("alert").first).to_be_visible()
+    eventually(lambda: "torn" not in pool.run("vm", "ls") + pool.run("disk", "ls"))
+    assert packages(page) == [package]
+    page.close()
+    pool.run("disk", "rm", package)
+
+
 def test_a_file_that_is_refused(tab, pool, tmp_path):
     """The descriptor comes without its disk."""
-    page = tab().open("vms/new?from=import")
+    page = tab().open("new-machine?from=import")
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path)[1:])
     page.get_by_role("button", name="Upload").click()
     expect(page.get_by_role("alert").filter(has_text="erp erp")).to_be_visible(timeout=15000)
@@ -99,14 +121,14 @@ def test_a_template_from_several_files(tab, pool, tmp_path):
     page.get_by_role("menuitem", name="Change").click()
     expect(dialog.get_by_label("Firmware")).to_have_value("uefi")
     dialog.get_by_label("Name", exact=True).fill("erp-base")
-    dialog.get_by_label("Memory").fill("96 MB")
+    dialog.get_by_label("Memory", exact=True).fill("96 MB")
     dialog.get_by_label("Operating system").select_option("windows")
     with page.expect_request(lambda sent: sent.method == "PATCH") as sent:
         dialog.get_by_role("button", name="Save").click()
     assert sent.value.post_data_json == {"name": "erp-base", "memoryMiB": 96, "os": "windows"}
     expect(dialog).to_have_count(0)
 
-    page = screen.open("vms/new?template=erp-base")
+    page = screen.open("new-machine?template=erp-base")
     expect(page.get_by_label("Operating system")).to_have_value("windows")
     expect(page.get_by_label("Set up the guest with cloud-init")).not_to_be_checked()
     screen.check()
@@ -117,17 +139,18 @@ def test_a_template_from_several_files(tab, pool, tmp_path):
 
 def test_the_hardware_of_a_machine(tab, pool):
     screen = tab()
-    page = screen.open("vms/new?from=form")
+    page = screen.open("new-machine?from=iso")
     page.get_by_label("Name", exact=True).fill("win11")
+    page.get_by_label("Disk", exact=True).select_option("None")
     page.get_by_label("Operating system").select_option("windows")
-    page.get_by_label("Start it now").uncheck()
+    page.get_by_label("Start it as soon").uncheck()
     page.get_by_role("button", name="Create").click()
     expect(page.locator(".state")).to_contain_text("Windows")
 
-    page.get_by_role("tab", name="Configuration").click()
-    page.get_by_role("button", name="Choose").click()
+    page.get_by_role("link", name="Edit", exact=True).click()
     page.get_by_label("Firmware", exact=True).select_option("uefi")
-    page.get_by_role("dialog").get_by_role("button", name="Change").click()
+    page.get_by_role("button", name="Save").click()
+    page.get_by_role("tab", name="Configuration").click()
     expect(page.locator(".state")).to_contain_text("UEFI")
     expect(page.get_by_label("vm.cfg")).to_contain_text("viridian = 1")
     screen.check()

@@ -56,10 +56,12 @@ def test_the_whole_way(browser, pool):
 
 def test_a_machine_by_hand(tab, pool):
     screen = tab()
-    page = screen.open("vms/new?from=form")
-    page.get_by_label("Name").fill("hand01")
+    page = screen.open("new-machine?from=iso")
+    page.get_by_role("radio", name="No ISO file").click()
+    page.get_by_label("Disk", exact=True).select_option("None")
+    page.get_by_label("Name", exact=True).fill("hand01")
     expect(page.get_by_text("It would start on")).to_be_visible()
-    page.get_by_label("Network").select_option("xenbr0")
+    page.get_by_label("Network", exact=True).select_option("xenbr0")
     page.get_by_role("button", name="Create").click()
     expect(page.locator(".state .now .status")).to_have_text("Running")
     pool.run("vm", "stop", "hand01", "--force")
@@ -69,9 +71,9 @@ def test_a_machine_by_hand(tab, pool):
 
 def test_a_refused_form_shows_its_refusal_without_options_of_a_shell(tab):
     screen = tab(viewport={"width": 1280, "height": 500})
-    page = screen.open("vms/new")
+    page = screen.open("new-machine")
     page.get_by_role("radio", name="linux").click()
-    page.get_by_label("Memory").fill("500 GiB")
+    page.get_by_label("Memory", exact=True).fill("500 GiB")
     page.get_by_label("Name", exact=True).fill("huge01")
 
     page.keyboard.press("Enter")
@@ -254,10 +256,9 @@ def test_a_renamed_machine_keeps_its_page(tab, pool):
     pool.run("vm", "create", "before01", "--memory", "64M")
     screen = tab()
     page = screen.open("vms/before01")
-    page.get_by_role("button", name="More actions").click()
-    page.get_by_role("menuitem", name="Rename").click()
-    page.get_by_label("New name").fill("after01")
-    page.get_by_role("dialog").get_by_role("button", name="Rename").click()
-    expect(page.get_by_role("heading", name="after01")).to_be_visible()
+    page.get_by_role("link", name="Edit", exact=True).click()
+    page.get_by_label("Name", exact=True).fill("after01")
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("heading", name="after01", exact=True)).to_be_visible()
     pool.run("vm", "delete", "after01", "--yes")
     screen.check()

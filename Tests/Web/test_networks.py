@@ -111,7 +111,7 @@ def test_a_user_gets_a_machine_that_she_can_log_in_to(browser, pool, flask):
     expect(page.locator(".state")).to_contain_text("10.0.31.10-10.0.31.99/24")
     expect(page.get_by_role("main").get_by_role("button")).to_have_count(0)
 
-    screen.open("vms/new?template=linux")
+    screen.open("new-machine?template=linux")
     expect(page.get_by_text("needs an SSH key")).to_be_visible()
     page.get_by_role("link", name="your account").click()
     page.get_by_role("button", name="Add a key").click()
@@ -147,9 +147,11 @@ def test_a_user_gets_a_machine_that_she_can_log_in_to(browser, pool, flask):
 
 def test_an_address_finds_its_machine(tab, pool, flask):
     screen = tab()
-    page = screen.open("vms/new?from=form")
-    page.get_by_label("Name").fill(flask)
-    page.get_by_label("Network").select_option("lab")
+    page = screen.open("new-machine?from=iso")
+    page.get_by_role("radio", name="No ISO file").click()
+    page.get_by_label("Disk", exact=True).select_option("None")
+    page.get_by_label("Name", exact=True).fill(flask)
+    page.get_by_label("Network", exact=True).select_option("lab")
     page.get_by_label("Address").fill("10.0.31.77")
     page.get_by_role("button", name="Create").click()
     expect(page.locator(".state")).to_contain_text("10.0.31.77")

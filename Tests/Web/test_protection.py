@@ -25,9 +25,10 @@ def test_the_length_of_the_lease_changes(tab, pool):
 def test_the_protection_of_a_machine_is_switched_off(tab, pool):
     screen = tab()
     page = screen.open("vms/erp-db01?tab=placement")
-    page.get_by_role("button", name="Change", exact=True).click()
+    page.get_by_role("link", name="Change", exact=True).click()
     page.get_by_label("Restart elsewhere if its server fails").select_option("off")
-    page.get_by_role("dialog").get_by_role("button", name="Save").click()
+    page.get_by_role("button", name="Save").click()
+    page.get_by_role("tab", name="Placement").click()
 
     eventually(lambda: shown(pool, "vm", "show", "erp-db01")["protection"]["setting"] == "off")
     expect(page.get_by_role("definition").filter(has_text="Protection is switched off")).to_be_visible()
@@ -35,12 +36,15 @@ def test_the_protection_of_a_machine_is_switched_off(tab, pool):
     screen.check()
 
 
-@pytest.mark.parametrize("way", ["template", "form"])
+@pytest.mark.parametrize("way", ["template", "iso"])
 def test_a_new_machine_is_made_without_protection(tab, pool, way):
     screen = tab()
-    page = screen.open(f"vms/new?from={way}")
+    page = screen.open(f"new-machine?from={way}")
     if way == "template":
         page.get_by_role("radio", name="linux").click()
+    else:
+        page.get_by_role("radio", name="No ISO file").click()
+        page.get_by_label("Disk size").fill("8 MB")
     page.get_by_label("Restart elsewhere if its server fails").select_option("off")
     page.get_by_label("Name", exact=True).fill(f"bare-{way}")
     page.get_by_role("button", name="Create").click()

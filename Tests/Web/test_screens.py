@@ -5,7 +5,8 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
-SCREENS = ["", "rehearsal", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "vms/new", "vms/new?from=config",
+SCREENS = ["", "rehearsal", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "new-machine", "new-machine?from=config",
+           "new-machine?from=iso", "vms/win2003/edit",
            "servers", "servers?tab=rules", "servers/bravo", "servers/bravo?tab=hardware", "tasks", "history", "history?tab=compare", "people",
            "people?tab=groups", "people?tab=you", "settings", "alerts", "storage", "licences", "networks", "networks/shop",
            "backups", "backups?tab=all", "backups?tab=plans", "backups?tab=targets", "vms/web01?tab=backups", "vms?at=21", "nothing/here"]
@@ -14,7 +15,8 @@ LOOKS = {
     "phone": {"viewport": {"width": 375, "height": 740}, "has_touch": True, "is_mobile": True},
 }
 # What people do on a phone.
-ON_A_PHONE = ["", "vms", "vms/web01", "vms/new", "servers", "servers/bravo", "tasks", "people", "settings", "networks", "networks/shop"]
+ON_A_PHONE = ["", "vms", "vms/web01", "new-machine", "servers", "servers/bravo", "tasks", "people", "settings", "networks", "networks/shop",
+              "vms/win2003/edit"]
 AXE = Axe().axe_script
 RULES = {"resultTypes": ["violations"], "runOnly": ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "best-practice"]}
 # The themes differ only in their colours.

@@ -23,7 +23,8 @@ def test_the_imagined_pool_follows_the_api():
     pool = large_pool.ImaginedPool(machines=20, changes=10)
     name = pool.lists["machines"][0]["name"]
     checked("GET /v1/session", 200, large_pool.SESSION)
-    paths = "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks"
+    checked("POST /v1/explain", 200, large_pool.EXPLANATION)
+    paths = "groups pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks"
     for path in [*paths.split(), "accounts/{name}/ssh-keys"]:
         checked(f"GET /v1/{path}", 200, pool.answer(f"/v1/{path}".format(name=name)))
 
@@ -32,7 +33,7 @@ def test_storage(browser, imagined):
     context = browser.new_context(bypass_csp=True, viewport={"width": 1360, "height": 860})
     screen = Screen(context, imagined.address)
     problems = []
-    for path in ("storage", "storage?tab=images", "storage?tab=disks", "storage?tab=repositories", "vms/new"):
+    for path in ("storage", "storage?tab=images", "storage?tab=disks", "storage?tab=repositories", "new-machine"):
         page = screen.open(path)
         page.wait_for_selector(".card")
         problems += [f"{path}: {finding}" for finding in findings(page)]
@@ -48,10 +49,10 @@ def test_a_machine_from_a_template(browser, imagined):
     machine = large_pool.machine(21, random.Random(7)) | {"name": "shop01"}
     created = checked("POST /v1/vms", 201, {"machine": machine, "warnings": []} | large_pool.META)
     screen.page.route("**/v1/vms", lambda route: (sent.append(route.request.post_data_json), route.fulfill(status=201, json=created)))
-    page = screen.open("vms/new")
+    page = screen.open("new-machine")
     page.get_by_role("radio", name="debian12").click()
     page.get_by_label("Name", exact=True).fill("shop01")
-    page.get_by_label("Disk", exact=True).fill("40 GB")
+    page.get_by_label("Disk size").fill("40 GB")
     page.get_by_label("SSH keys").fill("ssh-ed25519 AAAA anna")
     page.get_by_role("button", name="Create").click()
     expect(page).to_have_url(imagined.address + "ui/vms/shop01")
@@ -137,22 +138,22 @@ def test_import(tab, pool, tmp_path):
 
 def test_a_reload_keeps_the_form(browser, imagined):
     context = browser.new_context()
-    page = Screen(context, imagined.address).open("vms/new")
+    page = Screen(context, imagined.address).open("new-machine")
     page.get_by_role("radio", name="debian12").click()
     page.get_by_label("Name", exact=True).fill("shop01")
-    page.get_by_label("Memory").fill("3 GB")
-    page.get_by_label("Start the new machine").uncheck()
+    page.get_by_label("Memory", exact=True).fill("3 GB")
+    page.get_by_label("Start it as soon").uncheck()
     page.reload()
     expect(page.get_by_label("Name", exact=True)).to_have_value("shop01")
-    expect(page.get_by_label("Memory")).to_have_value("3 GiB")
-    expect(page.get_by_label("Start the new machine")).not_to_be_checked()
-    page.get_by_role("button", name="By hand").click()
+    expect(page.get_by_label("Memory", exact=True)).to_have_value("3 GiB")
+    expect(page.get_by_label("Start it as soon")).not_to_be_checked()
+    page.get_by_role("button", name="ISO file", exact=True).click()
     page.get_by_label("Name", exact=True).fill("shop02")
     page.reload()
     expect(page.get_by_label("Name", exact=True)).to_have_value("shop02")
     page.get_by_role("link", name="Cancel").click()
     page.get_by_role("link", name="New machine").click()
-    page.get_by_role("button", name="By hand").click()
+    page.get_by_role("button", name="ISO file", exact=True).click()
     expect(page.get_by_label("Name", exact=True)).to_have_value("")
     context.close()
 
@@ -161,8 +162,8 @@ def test_sizes_with_units(browser, imagined):
     """Somebody who types 32 GB never gets 32 MiB."""
     context = browser.new_context()
     screen = Screen(context, imagined.address)
-    page = screen.open("vms/new")
-    memory = page.get_by_label("Memory")
+    page = screen.open("new-machine")
+    memory = page.get_by_label("Memory", exact=True)
     for text, meaning in [("4 GB", "This is 4 GiB."), ("512 MB", "This is 512 MiB."), ("1,5g", "This is 1.5 GiB.")]:
         memory.fill(text)
         expect(page.get_by_text(meaning)).to_be_visible()

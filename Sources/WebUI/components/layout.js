@@ -116,7 +116,8 @@ function Difficulty({ view }) {
 export function Layout({ children, openPalette, onLogOut }) {
   const view = usePool();
   const session = useSession();
-  const [chosen = ""] = readRoute().path;
+  const [first = ""] = readRoute().path;
+  const chosen = first === "new-machine" ? "vms" : first;
   const running = [...view.tasks.values()].filter((task) => task.status === "running" || task.status === "waiting").length;
   const trouble = view.census.count((machine) => machine.status === "Error" || machine.status === "Unknown");
   return html`

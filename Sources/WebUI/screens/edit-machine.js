@@ -16,7 +16,7 @@ import { GroupField } from "../components/owner-fields.js";
 import {
   BootField, Boxes, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
-import { WORDS, planOf, save, valuesOf } from "./edit-requests.js";
+import { WORDS, isPlaced, planOf, save, valuesOf } from "./edit-requests.js";
 
 /** @typedef {import("./edit-requests.js").Values} Values */
 /** @typedef {import("./edit-requests.js").TagChange} TagChange */
@@ -113,7 +113,7 @@ function Form({ machine, tags, view }) {
     }).catch((problem) => setState({ problem }));
   };
   const { requirements } = machine;
-  const isOn = Boolean(machine.server) || machine.status === "Suspended";
+  const isOn = isPlaced(machine);
   const restart = isOn ? "A change needs a restart." : undefined;
   const canGrow = isOn && machine.operations.includes("resize");
   const help = {

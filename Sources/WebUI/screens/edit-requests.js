@@ -20,6 +20,12 @@ export const WORDS = {
 };
 
 /**
+ * Whether the machine has a guest whose hardware cannot change.
+ * @param {API.Machine} machine
+ */
+export const isPlaced = (machine) => Boolean(machine.server) || machine.status === "Suspended";
+
+/**
  * The values that the machine has at its next start.
  * @param {API.Machine} machine @param {API.Rule[]} rules
  * @returns {Values}
@@ -49,7 +55,7 @@ export function planOf(machine, former, changes, tags) {
   /** @type {Values} */
   const changed = Object.fromEntries(names.map((name) => [name, all[name]]));
   const present = machine.requirements;
-  const isOn = Boolean(machine.server) || machine.status === "Suspended";
+  const isOn = isPlaced(machine);
   const canResize = machine.operations.includes("resize");
   const losesMuch = isOn && canResize && changed.memoryMiB * 2 < present.memoryMiB;
   /** @type {{ [name in Name]?: boolean }} */

@@ -6,6 +6,7 @@ import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
 import { CRASH_ACTIONS, FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { bootWords } from "../components/setting-fields.js";
+import { isPlaced } from "./edit-requests.js";
 
 /**
  * The vm.cfg. Without own changes, the text follows the pool. With them, it stays, and a change by others is shown beside it. The pool
@@ -15,8 +16,9 @@ import { bootWords } from "../components/setting-fields.js";
 function Text({ machine, detail, canAct }) {
   const [text, setText] = useState(/** @type {{ text: string, version: string, former: string }} */ (null));
   const [problem, setProblem] = useState(/** @type {Problem} */ (null));
-  const canEdit = canAct && machine.status === "PoweredOff" && machine.operations.includes("change-devices");
-  const present = detail && { text: detail.configuration, version: detail.configurationVersion };
+  const canEdit = canAct && !machine.locked;
+  const isOn = isPlaced(machine);
+  const present = detail && { text: (detail.nextStart ?? detail).configuration, version: detail.configurationVersion };
   const isChanged = text && text.text !== text.former;
   const isOld = isChanged && present && present.version !== text.version && present.text !== text.text;
   const load = () => {
@@ -30,7 +32,8 @@ function Text({ machine, detail, canAct }) {
   const save = async () => {
     if (!isChanged) return end();
     try {
-      await request("PATCH", `/vms/${part(machine.name)}`, { body: { configuration: text.text, configurationVersion: text.version } });
+      const body = { configuration: text.text, configurationVersion: text.version, atNextStart: isOn || undefined };
+      await request("PATCH", `/vms/${part(machine.name)}`, { body });
       return end();
     } catch (error) {
       return setProblem(error);
@@ -91,7 +94,7 @@ function Text({ machine, detail, canAct }) {
           ${detail?.configuration ?? "…"}
         </pre>
       `}
-      ${!canEdit && canAct && html`<p class="note">The text can change while the machine is off.</p>`}
+      ${text && isOn && html`<p class="note">This text takes effect at the next start. It cannot change disks and interfaces.</p>`}
       ${detail?.warnings?.map((warning) => html`
         <p class="note" key=${warning.message}>
           Line ${warning.line}: ${warning.message}

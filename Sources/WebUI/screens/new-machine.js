@@ -139,7 +139,7 @@ function Fields({ way, origin, imported, view, values, change }) {
     <${CloudInitFields} guest=${values} change=${change} />
     <${ProtectionField} ...${editing} />
     <details open=${wasFilled}>
-      <summary>${isWritten ? "Servers and start order" : "Maxima, boot order, servers and start order"}</summary>
+      <summary>${isWritten ? "Servers and start order" : "Limits, boot order and servers"}</summary>
       <div class="fields">
         ${!isWritten && html`
           <${MaximumFields} placeholder=${way === "import" ? "" : "The pool chooses"} ...${editing} />

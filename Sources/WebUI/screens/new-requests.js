@@ -1,6 +1,6 @@
 // Turns the form for a new machine into requests.
 import { act } from "../base/actions.js";
-import { part, request } from "../base/api.js";
+import { Problem, part, request } from "../base/api.js";
 import { followImport } from "../base/imports.js";
 import { arrival, now } from "../base/pool.js";
 import { NO_NETWORK, cloudInitWish, interfacesWish, keepNotes, networksWish } from "../components/guest-fields.js";
@@ -68,6 +68,8 @@ function describe(way, source, values) {
  * @param {string} file @param {Values} values @param {API.Import} shown
  */
 async function importMachine(file, values, shown) {
+  if (values.maximumMemoryMiB < values.memoryMiB || values.maximumVirtualCPUs < values.virtualCPUs)
+    throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
   const body = { ...packageWish(values), newIdentity: values.newIdentity, package: file };
   const made = await request("POST", "/imports", { body }).then(arrival);
   const path = /** @type {const} */ (`/vms/${part(made.name)}`);

@@ -1,0 +1,187 @@
+"""The forms that create and edit a machine, reasons, and smaller jobs."""
+import json
+import re
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from conftest import PASSWORD, Screen, eventually
+from test_groups import log_in_by_hand
+
+
+def shown(pool, *words):
+    return json.loads(pool.run(*words, "-o", "json"))
+
+
+def choose(page, menu, item):
+    page.get_by_role("button", name=menu).click()
+    page.get_by_role("menuitem", name=item).click()
+    return page.get_by_role("dialog")
+
+
+@pytest.fixture
+def machines(pool):
+    """The names in this list are deleted after the test."""
+    names = []
+    yield names
+    for name in names:
+        pool.run("vm", "stop", name, "--force", isChecked=False)
+        pool.run("vm", "rm", name, "--disks", "--yes", isChecked=False)
+
+
+def test_a_user_in_two_groups_creates_clones_and_gives_away(browser, pool, machines):
+    for group in ("north", "south"):
+        pool.run("group", "create", group)
+    pool.run("account", "create", "twice", "--role", "user", "--group", "north", "--group", "south", "--password", text=PASSWORD)
+    context = browser.new_context(ignore_https_errors=True)
+    screen = Screen(context, pool.address)
+    page = screen.open("new-machine?from=iso")
+    log_in_by_hand(page, "twice", PASSWORD)
+    machines += ["new", "twin"]
+
+    page.get_by_role("radio", name="No ISO file").click()
+    page.get_by_text("Limits, boot order and servers").click()
+    for label, text in {"Name": "new", "Description": "Grüße", "Memory": "64 MB", "Disk size": "8 MB", "Maximum memory": "256 MB"}.items():
+        page.get_by_label(label, exact=True).fill(text)
+    page.get_by_label("Boot order").select_option("dc")
+    page.get_by_label("Start it as soon").uncheck()
+    group = page.get_by_label("Group", exact=True)
+    assert not group.evaluate("(field) => field.validity.valid")
+    group.select_option("south")
+    page.get_by_role("button", name="Create").click()
+    expect(page.get_by_role("heading", name="new", exact=True)).to_be_visible()
+    made = shown(pool, "vm", "show", "new")
+    assert [made[field] for field in ("group", "description", "bootOrder")] == ["south", "Grüße", "dc"]
+    assert made["requirements"]["maximumMemoryMiB"] == 256
+
+    eventually(lambda: all(disk["status"] == "ready" for disk in shown(pool, "disk", "ls")["volumes"] if "new" in disk["machines"]))
+    dialog = choose(page, "More actions", "Clone")
+    dialog.get_by_label("Name", exact=True).fill("twin")
+    dialog.get_by_role("button", name="Clone").click()
+    expect(page.get_by_role("heading", name="twin", exact=True)).to_be_visible()
+    assert shown(pool, "vm", "show", "twin")["group"] == "south"
+
+    page.get_by_role("link", name="Edit", exact=True).click()
+    page.get_by_label("Group", exact=True).select_option("north")
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("heading", name="twin", exact=True)).to_be_visible()
+    assert shown(pool, "vm", "show", "twin")["group"] == "north"
+    screen.check()
+    context.close()
+
+
+def test_a_change_waits_for_the_next_start(tab, pool, machines):
+    machines.append("grow01")
+    pool.run("vm", "create", "--file", "-", "--start", text='name = "grow01"\ntype = "hvm"\nmemory = 256\nmaxvcpus = 4\n')
+    pool.run("vm", "tag", "set", "grow01", "old=1")
+    screen = tab()
+    page = screen.open("vms/grow01/edit?field=memoryMiB")
+    expect(page.get_by_label("Memory", exact=True)).to_be_focused()
+    page.get_by_label("Memory", exact=True).fill("512 MB")
+    page.get_by_label("Virtual CPUs").fill("2")
+    page.get_by_role("button", name="Remove tag old").click()
+    page.get_by_role("button", name="Add a tag").click()
+    page.get_by_label("Key of tag 1").fill("team/stage")
+    page.get_by_label("Value of tag 1").fill("test")
+    # The form must not undo this.
+    pool.run("vm", "set", "grow01", "--start-order", "2")
+    page.get_by_role("button", name="Save").click()
+
+    notice = page.locator(".next-start")
+    expect(notice).to_contain_text("256 MiB → 512 MiB")
+    saved = shown(pool, "vm", "show", "grow01")
+    assert (saved["requirements"]["memoryMiB"], saved["requirements"]["virtualCPUs"]) == (256, 2)
+    assert (saved["tags"], saved["startOrder"]) == ({"team/stage": "test"}, 2)
+
+    notice.get_by_role("button", name="Reboot now").click()
+    page.get_by_role("dialog").get_by_role("button", name="Reboot").click()
+    expect(notice).to_have_count(0, timeout=15000)
+    expect(page.locator(".state .now .status")).to_have_text("Running", timeout=15000)
+    needs = shown(pool, "vm", "show", "grow01")["requirements"]
+    assert (needs["memoryMiB"], needs["virtualCPUs"]) == (512, 2)
+
+    page.get_by_role("tab", name="Configuration").click()
+    page.get_by_role("button", name="Edit", exact=True).click()
+    text = page.get_by_role("textbox", name="vm.cfg")
+    text.fill(text.input_value() + 'boot = "n"\n')
+    page.get_by_role("button", name="Save").click()
+    expect(notice).to_contain_text("Network")
+    notice.get_by_role("button", name="Discard").click()
+    expect(notice).to_have_count(0)
+    assert "nextStart" not in shown(pool, "vm", "show", "grow01")
+    screen.check()
+
+
+def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
+    """The list sends eight requests at once, so the ninth leaves after the question has closed."""
+    machines += [f"why{number}" for number in range(9)]
+    screen = tab()
+    page = screen.open("vms?q=why")
+    for name in machines:
+        body = {"configuration": f'name = "{name}"\nmemory = 64\n', "start": True}
+        page.evaluate("body => fetch('/v1/vms', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body })", json.dumps(body))
+    expect(page.locator(".rows-body [role=row]", has_text="Running")).to_have_count(9, timeout=15000)
+    page.get_by_label("Select all").check()
+    page.get_by_role("region", name="Selected machines").get_by_role("button", name="Stop").click()
+    page.get_by_label("Reason").fill("Umzug – 機房")
+    page.get_by_role("dialog").get_by_role("button", name="Stop").click()
+    expect(page.locator(".rows-body [role=row]", has_text="Off")).to_have_count(9, timeout=15000)
+
+    dialog = choose(screen.open("vms/why0"), "More actions", "Act with a reason")
+    dialog.get_by_label("Action").select_option("lock")
+    dialog.get_by_label("Reason").fill("audit")
+    dialog.get_by_role("button", name="Run").click()
+    eventually(lambda: shown(pool, "vm", "show", "why0")["locked"])
+    pool.run("vm", "unlock", "why0")
+
+    events = page.evaluate("async () => (await (await fetch('/v1/events?last=200')).json()).events")
+    reasons = {(event.get("target"), event.get("reason")) for event in events}
+    assert reasons >= {(name, "Umzug – 機房") for name in machines} | {("why0", "audit")}
+    pool.run("vm", "rm", "why*", "--yes")
+    machines.clear()
+    screen.check()
+
+
+def test_a_cd_drive_is_added(tab, pool, machines):
+    machines.append("drive01")
+    pool.run("vm", "create", "drive01", "--memory", "64M")
+    screen = tab()
+    page = screen.open("vms/drive01?tab=devices")
+    page.get_by_role("button", name="Add a CD drive").click()
+    page.get_by_label("ISO file").select_option("")
+    page.get_by_role("dialog").get_by_role("button", name="Add").click()
+
+    expect(page.get_by_role("button", name="Insert")).to_be_visible()
+    assert shown(pool, "vm", "show", "drive01")["disks"] == [{"device": "hdc", "isCDROM": True, "isReadOnly": True}]
+    screen.check()
+
+
+def test_a_group_gets_a_disk_limit(tab, pool):
+    screen = tab()
+    page = screen.open("people?tab=groups")
+    page.get_by_role("button", name="New group").click()
+    page.get_by_label("Name", exact=True).fill("frugal")
+    page.get_by_label("Disk limit").fill("3 GB")
+    page.get_by_role("button", name="Create").click()
+
+    expect(page.get_by_role("row", name="frugal")).to_contain_text("of 3 GiB")
+    assert shown(pool, "group", "show", "frugal")["diskLimitMiB"] == 3072
+    pool.run("group", "rm", "frugal")
+    screen.check()
+
+
+def test_the_check_of_a_repository_finds_missing_and_unknown_files(tab, pool):
+    pool.run("disk", "create", "vanished", "--size", "8M")
+    disk = Path(shown(pool, "disk", "show", "vanished")["path"])
+    disk.rename(disk.with_name("stranger.img"))
+    screen = tab()
+    page = screen.open("storage?tab=repositories")
+
+    findings = choose(page, "Actions for main", "Check its files").get_by_role("listitem")
+
+    expect(findings.locator("b").filter(has_text=re.compile("vanished$|stranger"))).to_have_count(2)
+    disk.with_name("stranger.img").rename(disk)
+    eventually(lambda: shown(pool, "disk", "show", "vanished")["status"] == "ready")
+    pool.run("disk", "rm", "vanished")
+    screen.check()
