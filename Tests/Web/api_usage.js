@@ -105,7 +105,8 @@ function sourcesOf(node) {
 /** The keys in `Object.fromEntries(NAMES.map((name) => [name, …]))`. */
 function entriesOf(node) {
   if (!ts.isCallExpression(node) || node.expression.getText() !== "Object.fromEntries") return [];
-  return sourcesOf(node.arguments[0]).filter(ts.isArrayLiteralExpression).flatMap((pair) => literalsOf(checker.getTypeAtLocation(pair.elements[0])));
+  const pairs = sourcesOf(node.arguments[0]).filter(ts.isArrayLiteralExpression);
+  return pairs.flatMap((pair) => literalsOf(checker.getTypeAtLocation(pair.elements[0])));
 }
 
 /**

@@ -9,6 +9,8 @@ from playwright.sync_api import expect
 from conftest import PASSWORD, Screen, eventually
 from test_groups import log_in_by_hand
 
+CREATE = "body => fetch('/v1/vms', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body })"
+
 
 def shown(pool, *words):
     return json.loads(pool.run(*words, "-o", "json"))
@@ -42,7 +44,8 @@ def test_a_user_in_two_groups_creates_clones_and_gives_away(browser, pool, machi
 
     page.get_by_role("radio", name="No ISO file").click()
     page.get_by_text("Limits, boot order and servers").click()
-    for label, text in {"Name": "new", "Description": "Grüße", "Memory": "64 MB", "Disk size": "8 MB", "Maximum memory": "256 MB"}.items():
+    texts = {"Name": "new", "Description": "Grüße", "Memory": "64 MB", "Disk size": "8 MB", "Maximum memory": "256 MB"}
+    for label, text in texts.items():
         page.get_by_label(label, exact=True).fill(text)
     page.get_by_label("Boot order").select_option("dc")
     page.get_by_label("Start it as soon").uncheck()
@@ -120,7 +123,7 @@ def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     page = screen.open("vms?q=why")
     for name in machines:
         body = {"configuration": f'name = "{name}"\nmemory = 64\n', "start": True}
-        page.evaluate("body => fetch('/v1/vms', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body })", json.dumps(body))
+        page.evaluate(CREATE, json.dumps(body))
     expect(page.locator(".rows-body [role=row]", has_text="Running")).to_have_count(9, timeout=15000)
     page.get_by_label("Select all").check()
     page.get_by_role("region", name="Selected machines").get_by_role("button", name="Stop").click()

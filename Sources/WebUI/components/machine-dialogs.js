@@ -27,8 +27,9 @@ export function CloneDialog({ machine, snapshot, children, onClose }) {
     await request("POST", `/vms/${part(machine.name)}/clone`, { body }).then(keepNotes).then(arrival);
     go(`/ui/vms/${part(name)}`);
   };
+  const title = snapshot ? `Clone snapshot ${snapshot}` : `Clone ${machine.name}`;
   return html`
-    <${FormDialog} title=${snapshot ? `Clone snapshot ${snapshot}` : `Clone ${machine.name}`} action="Clone" onSubmit=${clone} onClose=${onClose}>
+    <${FormDialog} title=${title} action="Clone" onSubmit=${clone} onClose=${onClose}>
       ${!snapshot && machine.server && html`<p>The machine is on, so the clone boots as after a power cut.</p>`}
       <${Field} label="Name" name="name" required data-focus help="The clone gets its own addresses. cloud-init sets them in the guest." />
       <${GroupField} value=${guest.group} onChange=${(event) => change({ group: event.target.value })} />

@@ -100,14 +100,14 @@ export function MigrateDialog({ machine, onClose }) {
     `${machine.server} ${repository}`,
   );
   const [reason, setReason] = useState("");
-  const [bandwidth, setBandwidth] = useState("");
+  const [limit, setLimit] = useState("");
   /** @type {Ref<HTMLElement>} */
   const fields = useRef();
   const repositories = usePool().list("repositories");
   const offered = repositories.filter(({ servers }) => servers.some((server) => server !== machine.server));
   const go = (/** @type {string} */ server) => {
     if (![...fields.current.querySelectorAll("input")].every((input) => input.reportValidity())) return;
-    withReason(reason, () => act(machine, "migrate", { server, repository, bandwidthMiB: Number(bandwidth) || undefined }));
+    withReason(reason, () => act(machine, "migrate", { server, repository, bandwidthMiB: Number(limit) || undefined }));
     onClose();
   };
   return html`
@@ -130,7 +130,7 @@ export function MigrateDialog({ machine, onClose }) {
           <${PlacementPicture} explanation=${value} onChoose=${value.blockedReason ? undefined : go} chooseWord="Migrate here" />
           <div class="pair">
             <${ReasonField} value=${reason} onInput=${(event) => setReason(event.target.value)} />
-            <${Field} label="Limit in MiB/s" type="number" min="1" value=${bandwidth} onInput=${(event) => setBandwidth(event.target.value)} />
+            <${Field} label="Limit in MiB/s" type="number" min="1" value=${limit} onInput=${({ target }) => setLimit(target.value)} />
           </div>
         `}
       </div>

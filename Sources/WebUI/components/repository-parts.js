@@ -96,7 +96,9 @@ function AdoptionDialog({ repository, onClose }) {
   return html`
     <${FormDialog} title=${`Adopt from ${repository.name}`} action="Adopt" isDisabled=${!found?.remaining} onClose=${onClose} onSubmit=${adopt}>
       <${ProblemBox} problem=${problem} />
-      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Nothing has changed yet. Adopted machines stay off.</p>`}
+      ${found && html`
+        <p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Adopted machines stay off.</p>
+      `}
       <${GroupField} value=${group} onChange=${(event) => setGroup(event.target.value)} />
       ${found?.bridges.map((bridge) => html`
         <${Field}

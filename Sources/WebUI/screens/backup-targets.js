@@ -123,7 +123,7 @@ function ChangeDialog({ target, onClose }) {
     <${FormDialog} title=${`Change target ${target.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Field} label="Address" value=${address} onInput=${(event) => setAddress(event.target.value)} required data-focus help="It must lead to the same backups." />
       <${Credentials} address=${address.trim()} isNew=${false} />
-      <${Field} label="Another key" name="key" type="password" autocomplete="new-password" help="Optional. It must open the same backups." />
+      <${Field} label="Another key" name="key" type="password" autocomplete="new-password" help="Optional. It must open the backups." />
       <${Compression} checked=${target.compress} />
     <//>
   `;

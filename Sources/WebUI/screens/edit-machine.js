@@ -124,6 +124,7 @@ function Form({ machine, tags, view }) {
     maximumVirtualCPUs: restart,
     bootOrder: restart,
   };
+  const changeTags = (/** @type {TagChange[]} */ all) => change({ tags: all });
   const isEmpty = !plan.now.length && !plan.later.length;
   return html`
     <form class="machine-form" ref=${form} onSubmit=${submit}>
@@ -159,7 +160,7 @@ function Form({ machine, tags, view }) {
           <${Card} title="Tags">
             <div class="fields">
               <p class="note">Tags select machines in lists, rules and backup plans.</p>
-              <${TagFields} tags=${tags} changes=${changes.tags ?? []} onChange=${(/** @type {TagChange[]} */ all) => change({ tags: all })} />
+              <${TagFields} tags=${tags} changes=${changes.tags ?? []} onChange=${changeTags} />
             </div>
           <//>
         </div>

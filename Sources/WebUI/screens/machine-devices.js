@@ -209,7 +209,7 @@ function DetachDialog({ device, machine, onClose }) {
       action="detach"
       names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
-      onSubmit=${(/** @type {Form} */ form) => change(machine, "Detach", () => request("DELETE", device.path, { query: forceQuery(form) }))}>
+      onSubmit=${(form) => change(machine, "Detach", () => request("DELETE", device.path, { query: forceQuery(form) }))}>
       <p>
         ${machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. "}
         ${device.about}

@@ -75,7 +75,7 @@ const ConfigSource = ({ values, change }) => html`
       />
       <label class="button file">
         Open a file
-        <input type="file" class="hidden" onChange=${async ({ target }) => target.files[0] && change({ text: await target.files[0].text() })} />
+        <input type="file" class="hidden" onChange=${async ({ target }) => change({ text: await target.files[0].text() })} />
       </label>
     </div>
   <//>
@@ -120,7 +120,8 @@ function Fields({ way, origin, imported, view, values, change }) {
   const editing = { values, change };
   const isWritten = way === "config";
   const standard = { template: "As in the template", iso: "The pool chooses", import: "Not specified", config: "As in the vm.cfg" }[way];
-  const [wasFilled] = useState(Boolean(values.maximumMemoryMiB || values.maximumVirtualCPUs || values.bootOrder || values.preferredServers));
+  const { maximumMemoryMiB, maximumVirtualCPUs, bootOrder, preferredServers } = values;
+  const [wasFilled] = useState(Boolean(maximumMemoryMiB || maximumVirtualCPUs || bootOrder || preferredServers));
   const hasHardware = isWritten || origin.domainType === "hvm";
   const sizes = `${origin.memoryMiB} ${origin.virtualCPUs}`;
   return html`
@@ -185,7 +186,7 @@ function sourceOf(view, ways, draft) {
   const way = ways.find((one) => one === wanted) ?? ways[0];
   const choices = way === "template"
     ? templates.map(({ name, description, memoryMiB }) => [name, "machines", name, description || `${size(memoryMiB)}, ready to start`])
-    : [...isos.map(({ name }) => [name, "storage", name, "Install by yourself"]), [NONE, "off", "No ISO file", "Use a disk or the network"]];
+    : [...isos.map(({ name }) => [name, "storage", name, "Install by yourself"]), [NONE, "off", "No ISO file", "Boot from a disk"]];
   const drafted = draft.way === way ? draft.source : undefined;
   const listed = query.get(way) || drafted || choices[0]?.[0];
   return { way, choices, source: way === "config" ? "text" : way === "import" ? query.get("package") : listed };

@@ -40,7 +40,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined, ...ownerWish(form) };
         if (form.get("url"))
           return request("POST", "/volumes", { body: { ...fields, url: form.get("url"), sha256: form.get("sha256") || undefined } });
-        if (form.get("sha256")) throw new Problem({ title: "The checksum needs an address", detail: "The pool checks only fetched files." });
+        if (form.get("sha256")) throw new Problem({ title: "An address is missing", detail: "The checksum is only for an address." });
         if (!files.length) throw new Problem({ title: "No file is chosen", detail: "Choose a file first." });
         setShare(0);
         return upload(joined(files), fields, setShare).finally(() => setShare(null));
