@@ -40,7 +40,7 @@ def packages(page):
 
 
 def test_a_folder_of_esxi(tab, pool, tmp_path):
-    screen = tab()
+    screen = tab(bypass_csp=True)
     page = screen.open("new-machine?from=import")
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     page.get_by_role("button", name="Upload").click()

@@ -44,12 +44,19 @@ export function valuesOf(machine, rules) {
 }
 
 /**
- * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect.
+ * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect. `keys`: those of
+ * the tags in the form.
  * @param {API.Machine} machine @param {Values} former @param {Values} changes @param {API.Tag[]} tags
  */
 export function planOf(machine, former, changes, tags) {
   const valueOf = (/** @type {string} */ key) => tags.find((tag) => tag.key === key)?.value ?? null;
-  const all = { ...changes, tags: changes.tags?.filter(({ key, value }) => value !== valueOf(key)) };
+  const edits = changes.tags ?? [];
+  const untouched = tags.filter(({ key }) => !edits.some((tag) => !tag.isNew && tag.key === key));
+  const kept = [...untouched, ...edits].filter(({ value }) => value !== null);
+  const keys = kept.map(({ key }) => key);
+  // A tag that somebody has removed and added again only changes its value.
+  const differs = (/** @type {TagChange} */ { key, value }) => value !== valueOf(key) && (value !== null || !keys.includes(key));
+  const all = { ...changes, tags: edits.filter(differs) };
   const names = /** @type {Name[]} */ (Object.keys(WORDS))
     .filter((name) => all[name] !== undefined && String(all[name]) !== String(former[name] ?? ""));
   /** @type {Values} */
@@ -57,48 +64,50 @@ export function planOf(machine, former, changes, tags) {
   const present = machine.requirements;
   const isOn = isPlaced(machine);
   const canResize = machine.operations.includes("resize");
-  const losesMuch = isOn && canResize && changed.memoryMiB * 2 < present.memoryMiB;
+  const losesMuch = isOn && canResize && former.memoryMiB === present.memoryMiB && changed.memoryMiB * 2 < present.memoryMiB;
+  // A size that waits for the next start already continues to wait.
+  const isWaiting = (/** @type {"memoryMiB" | "virtualCPUs"} */ name) => !canResize || former[name] !== present[name];
   /** @type {{ [name in Name]?: boolean }} */
   const needsRestart = {
-    memoryMiB: !canResize || changed.memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
-    virtualCPUs: !canResize || changed.virtualCPUs > present.maximumVirtualCPUs,
+    memoryMiB: isWaiting("memoryMiB") || changed.memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
+    virtualCPUs: isWaiting("virtualCPUs") || changed.virtualCPUs > present.maximumVirtualCPUs,
     ...{ maximumMemoryMiB: true, maximumVirtualCPUs: true, bootOrder: true, display: true, firmware: true, os: true },
   };
   const later = names.filter((name) => isOn && needsRestart[name]);
-  return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch };
+  return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch, keys };
 }
 
 /** @param {object} body */
 const hasValues = (body) => Object.values(body).some((value) => value !== undefined);
 
+const SETTINGS = /** @type {const} */ ([
+  "description", "memoryMiB", "virtualCPUs", "maximumMemoryMiB", "maximumVirtualCPUs", "os", "firmware", "bootOrder", "display", "onCrash",
+  "protect", "preferredServers", "autostart", "startOrder", "startDelaySeconds",
+]);
+
+/** @param {Values} values @param {Name[]} names @returns {API.ChangeMachine} */
+const settingsOf = (values, names) => Object.fromEntries(SETTINGS.map((name) => [name, names.includes(name) ? values[name] : undefined]));
+
 /**
  * The pool takes the changes in several requests. If it refuses one of them, the problem says that the earlier ones are saved.
  * @param {API.Machine} machine @param {Values} former @param {ReturnType<typeof planOf>} plan @param {string} reason
  */
-export async function save(machine, former, { changed, now, later, losesMuch }, reason) {
+export async function save(machine, former, { changed, now, later, losesMuch, keys }, reason) {
   const path = /** @type {const} */ (`/vms/${part(machine.name)}`);
   const { name, group, owner, rules, tags = [] } = changed;
   if (name && live.named("machines", name)) throw new Problem({ title: "The name is taken", detail: `Another machine is called ${name}.` });
-  if (new Set(tags.filter(({ value }) => value !== null).map(({ key }) => key)).size < tags.filter(({ value }) => value !== null).length)
-    throw new Problem({ title: "Two tags have the same key", detail: "Remove one of them." });
-  const { description, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder, display, onCrash } = changed;
-  const { protect, preferredServers, autostart, startOrder, startDelaySeconds } = changed;
-  const settings = {
-    ...{ description, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder, display, onCrash },
-    ...{ protect, preferredServers, autostart, startOrder, startDelaySeconds },
+  if (new Set(keys).size < keys.length) throw new Problem({ title: "Two tags have the same key", detail: "Remove one of them." });
+  const { memoryMiB, virtualCPUs } = { ...former, ...changed };
+  if (changed.maximumMemoryMiB < memoryMiB || changed.maximumVirtualCPUs < virtualCPUs)
+    throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
+  const direct = {
+    ...settingsOf(changed, now),
     ...(rules && { addRules: without(rules, former.rules), removeRules: without(former.rules, rules) }),
-  };
-  const sizes = {
-    memoryMiB: now.includes("memoryMiB") ? memoryMiB : undefined,
-    virtualCPUs: now.includes("virtualCPUs") ? virtualCPUs : undefined,
     force: (losesMuch && now.includes("memoryMiB")) || undefined,
   };
-  // A saved change gets the new size too. Otherwise the next start could bring the former size back.
-  const isSaved = later.length > 0 || (Boolean(machine.nextStart) && hasValues(sizes));
-  const direct = isSaved ? sizes : { ...settings, ...sizes };
   const steps = [
-    isSaved && (() => request("PATCH", path, { body: { ...settings, atNextStart: true }, reason })),
     hasValues(direct) && (() => change(machine, "Change", () => request("PATCH", path, { body: direct, reason }))),
+    later.length > 0 && (() => request("PATCH", path, { body: { ...settingsOf(changed, later), atNextStart: true }, reason })),
     ...tags.map(({ key, value }) => () =>
       value === null
         ? request("DELETE", `${path}/tags/${part(key)}`, { reason })
