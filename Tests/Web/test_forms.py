@@ -139,7 +139,7 @@ def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     pool.run("vm", "unlock", "why0")
 
     events = page.evaluate("async () => (await (await fetch('/v1/events?last=200')).json()).events")
-    reasons = {(event.get("target"), event.get("reason")) for event in events}
+    reasons = {(event.get("target", "").removeprefix("vm "), event.get("reason")) for event in events}
     assert reasons >= {(name, "Umzug – 機房") for name in machines} | {("why0", "audit")}
     pool.run("vm", "rm", "why*", "--yes")
     machines.clear()
