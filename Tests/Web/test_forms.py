@@ -74,6 +74,20 @@ def test_a_user_in_two_groups_creates_clones_and_gives_away(browser, pool, machi
     context.close()
 
 
+def test_a_machine_from_a_text(tab, pool, machines):
+    machines.append("typed01")
+    screen = tab()
+    page = screen.open("new-machine?from=config")
+    page.get_by_label("vm.cfg", exact=True).fill('name = "other"\nmemory = 64\n')
+    page.get_by_label("Name", exact=True).fill("typed01")
+    page.get_by_label("Description").fill("typed")
+    page.get_by_role("button", name="Create").click()
+
+    expect(page.locator(".state .now .status")).to_have_text("Running")
+    assert shown(pool, "vm", "show", "typed01")["description"] == "typed"
+    screen.check()
+
+
 def test_a_change_waits_for_the_next_start(tab, pool, machines):
     machines.append("grow01")
     pool.run("vm", "create", "--file", "-", "--start", text='name = "grow01"\ntype = "hvm"\nmemory = 256\nmaxvcpus = 4\n')

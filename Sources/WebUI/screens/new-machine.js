@@ -238,13 +238,12 @@ function Form({ view, ways }) {
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setState({ isBusy: true });
-    try {
-      const name = await create(way, source, values, trial.machine);
+    const open = (/** @type {string} */ name) => {
       forget();
       go(`/ui/vms/${part(name)}`);
-    } catch (problem) {
-      setState({ problem });
-    }
+      setState({});
+    };
+    await create(way, source, values, trial.machine, open).catch((problem) => setState({ problem }));
   };
   // The browser cannot show its message for a field in a closed part.
   const reveal = (/** @type {On<Event>} */ event) => event.target.closest("details")?.setAttribute("open", "");

@@ -65,9 +65,9 @@ function describe(way, source, values) {
 
 /**
  * An import takes only some of the settings, so the others follow as changes. If the pool refuses one, the machine stays off.
- * @param {string} file @param {Values} values @param {API.Import} shown
+ * @param {string} file @param {Values} values @param {API.Import} shown @param {(name: string) => void} open
  */
-async function importMachine(file, values, shown) {
+async function importMachine(file, values, shown, open) {
   if (values.maximumMemoryMiB < values.memoryMiB || values.maximumVirtualCPUs < values.virtualCPUs)
     throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
   const body = { ...packageWish(values), newIdentity: values.newIdentity, package: file };
@@ -88,21 +88,21 @@ async function importMachine(file, values, shown) {
   if (values.hasCloudInit)
     await request("PATCH", `${path}/cloud-init`, { body: cloudInitWish(values) }).catch(note("The machine has no cloud-init settings."));
   const machine = now.named("machines", made.name);
-  if (!machine) return made.name;
-  keepNotes({ machine, warnings: [], notes: [...refusals, ...made.notes] });
+  if (machine) keepNotes({ machine, warnings: [], notes: [...refusals, ...made.notes] });
+  // The task may have failed already. Its end then leads from the page of the machine back to the form.
+  open(made.name);
   const start = values.start && !refusals.length;
-  followImport({ machine: machine.id, task: made.task, file, keepsFile: made.machines.length > 1, start });
-  return made.name;
+  followImport({ machine: machine?.id, task: made.task, file, keepsFile: made.machines.length > 1, start });
 }
 
 /**
- * Creates the machine, and returns its name. `imported`: the machine of the dry run.
- * @param {Way} way @param {string} source @param {Values} values @param {API.Import} [imported]
+ * Creates the machine, and gives its name to `open`. `imported`: the machine of the dry run.
+ * @param {Way} way @param {string} source @param {Values} values @param {API.Import} imported @param {(name: string) => void} open
  */
-export async function create(way, source, values, imported) {
-  if (way === "import") return importMachine(source, values, imported);
+export async function create(way, source, values, imported, open) {
+  if (way === "import") return importMachine(source, values, imported, open);
   const { machine } = await request("POST", "/vms", { body: describe(way, source, values) }).then(keepNotes).then(arrival);
   // A vm.cfg may need a repair first. So a refused start leaves its machine, and the page of the machine says why.
   if (way === "config" && values.start) await act(machine, "start");
-  return machine.name;
+  open(machine.name);
 }
