@@ -202,3 +202,53 @@ def test_the_check_of_a_repository_finds_missing_and_unknown_files(tab, pool):
     eventually(lambda: shown(pool, "disk", "show", "vanished")["status"] == "ready")
     pool.run("disk", "rm", "vanished")
     screen.check()
+
+
+def test_a_second_repository_is_chosen_renamed_and_removed(tab, pool, tmp_path):
+    pool.run("storage", "add", str(tmp_path), "--name", "side")
+    pool.run("disk", "create", "model", "--size", "8M", "--repository", "main")
+    screen = tab()
+    page = screen.open("storage?tab=disks")
+    dialog = choose(page, "Actions for model", "Copy")
+    dialog.get_by_label("Repository").select_option("side")
+    dialog.get_by_role("button", name="Copy").click()
+    expect(page.get_by_role("row", name=re.compile("^model-copy Ready.*side"))).to_be_visible()
+    for name in ("model", "model-copy"):
+        pool.run("disk", "rm", name)
+
+    page.get_by_role("tab", name="Repositories").click()
+    choose(page, "Actions for side", "Rename").get_by_label("New name").fill("aside")
+    dialog.get_by_role("button", name="Rename").click()
+    choose(page, "Actions for aside", "Remove").get_by_role("button", name="Remove").click()
+    expect(page.get_by_role("button", name="Actions for aside")).to_have_count(0)
+    assert "side" not in pool.run("storage", "ls", "-o", "name")
+    screen.check()
+
+
+def test_a_rule_is_changed(tab, pool):
+    pool.run("rule", "add", "loose", "--anti-affinity", "--soft", "--vm", "web01,win2003")
+    screen = tab()
+    page = screen.open("servers?tab=rules")
+    page.get_by_role("button", name="Change rule loose").click()
+    page.get_by_role("dialog").get_by_label("Machines", exact=True).fill("web01, erp-db01")
+    page.get_by_role("button", name="Save").click()
+
+    expect(page.get_by_role("dialog")).to_have_count(0)
+    assert sorted(shown(pool, "rule", "show", "loose")["machines"]) == ["erp-db01", "web01"]
+    pool.run("rule", "rm", "loose")
+    screen.check()
+
+
+def test_an_account_expires(tab, pool):
+    pool.run("account", "create", "visitor", "--role", "viewer", "--password", text=PASSWORD)
+    screen = tab()
+    dialog = choose(screen.open("people"), "Actions for visitor", "Role and groups")
+    dialog.get_by_label("It expires").select_option("86400")
+    dialog.get_by_label("It sees").select_option("groups")
+    dialog.get_by_role("button", name="Save").click()
+
+    expect(dialog).to_have_count(0)
+    account = shown(pool, "account", "show", "visitor")
+    assert ("expiresAt" in account, account["seesWholePool"]) == (True, False)
+    pool.run("account", "rm", "visitor", "--yes")
+    screen.check()

@@ -242,7 +242,7 @@ export function Devices({ machine, detail, view, canAct }) {
           canChange && html`
             <span>
               <${Button} kind="small" icon="plus" onClick=${() => setAttaching("disk")}>Attach<//>${" "}
-              <${Button} kind="small" icon="plus" onClick=${() => setAttaching("drive")}>Add a CD drive<//>
+              <${Button} kind="small" icon="plus" aria-label="Add a CD drive" onClick=${() => setAttaching("drive")}>CD drive<//>
             </span>
           `
         }>
