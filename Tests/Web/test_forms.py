@@ -250,5 +250,5 @@ def test_an_account_expires(tab, pool):
     expect(dialog).to_have_count(0)
     account = shown(pool, "account", "show", "visitor")
     assert ("expiresAt" in account, account["seesWholePool"]) == (True, False)
-    pool.run("account", "rm", "visitor", "--yes")
+    pool.run("account", "revoke", "visitor")
     screen.check()
