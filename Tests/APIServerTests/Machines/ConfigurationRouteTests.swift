@@ -110,6 +110,6 @@ struct ConfigurationRouteTests {
             #expect(answer.problem?.kind == .badConfiguration, "\(answer.text)")
         }
         let low = try await scene.send("PATCH", "/v1/vms/web01", #"{"maximumMemoryMiB": 512}"#)
-        #expect(low.status == 409 && low.problem?.detail.contains("memory (1024 MiB) would exceed") == true, "\(low.text)")
+        #expect(low.status == 409 && low.problem?.detail.contains("memory (1 GiB) would exceed") == true, "\(low.text)")
     }
 }

@@ -21,6 +21,7 @@ struct SettingsRouteTests {
         var usual = PoolSettingsDocument(overcommitRatio: 4, voterLimit: 5, voterReplacementSeconds: 600, changedAt: 0)
         usual.highAvailability = AvailabilitySettingsDocument(isOn: true, leaseSeconds: 10, slots: "auto", slotsPath: nil)
         wanted.highAvailability = usual.highAvailability
+        (usual.requireSecondFactor, wanted.requireSecondFactor) = (false, false)
         #expect(former == usual)
         #expect(answer.status == 200, "\(answer.text)")
         #expect(try answer.document(PoolSettingsDocument.self) == wanted)

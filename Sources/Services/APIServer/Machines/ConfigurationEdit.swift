@@ -115,7 +115,8 @@ enum ConfigurationEdit {
         let memory = wanted.memoryMiB ?? needs.memory.count
         if let maximum = wanted.maximumMemoryMiB, maximum < memory {
             throw APIRefusal(
-                .conflict, cause: "The virtual machine's memory (\(memory) MiB) would exceed its maximum memory (\(maximum) MiB).",
+                .conflict,
+                cause: "The virtual machine's memory (\(Mebibytes(memory))) would exceed its maximum memory (\(Mebibytes(maximum))).",
                 remedy: "Choose a higher maximum, or less memory.")
         }
         let processors = wanted.virtualCPUs ?? needs.virtualCPUs

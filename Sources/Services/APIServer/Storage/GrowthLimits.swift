@@ -38,7 +38,8 @@ struct GrowthLimits: Sendable {
         guard let maximum = memory?.count else { return [] }
         guard maximum >= settings.memoryMebibytes else {
             throw APIRefusal(
-                .badRequest, cause: "The memory (\(settings.memoryMebibytes) MiB) exceeds the maximum memory (\(maximum) MiB).",
+                .badRequest,
+                cause: "The memory (\(Mebibytes(settings.memoryMebibytes))) exceeds the maximum memory (\(Mebibytes(maximum))).",
                 remedy: "Choose a higher maximum, or less memory.")
         }
         settings.maximumMemoryMebibytes = maximum
