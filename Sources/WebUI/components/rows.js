@@ -252,6 +252,7 @@ export function Rows({
   return html`
     <div
       class=${`rows ${layout} ${selection ? "selectable" : ""}`}
+      style=${columns[0].width && { "--columns": [...(selection ? ["18px"] : []), ...columns.map(({ width }) => width)].join(" ") }}
       role="table"
       aria-label=${label}
       aria-rowcount=${items.length + 1}>

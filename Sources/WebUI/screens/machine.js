@@ -5,26 +5,26 @@ import { get, part, request } from "../base/api.js";
 import { ACTIONS, menuItem } from "../base/dangers.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
+import { hasConsole, hasDisplay } from "../base/screen-pictures.js";
 import { mayAct, useSession } from "../base/session.js";
 import { machineReason, size, taskWord, withRemedy } from "../base/words.js";
-import { Button, Card, Empty, Facts, Heading, IconButton, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
+import { Button, Card, Empty, Heading, IconButton, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { ExportDialog, Exports } from "../components/export-parts.js";
 import { CreationNotes } from "../components/guest-fields.js";
-import { FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
-import { LoadCard } from "../components/load.js";
+import { LoadCard, SmallCharts } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
 import { Notes } from "../components/network-parts.js";
-import { protectionNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 import { TemplateDialog } from "../components/volume-parts.js";
 import { MachineBackups } from "./machine-backups.js";
 import { Configuration } from "./machine-configuration.js";
 import { Devices } from "./machine-devices.js";
+import { Overview } from "./machine-overview.js";
 import { Placement } from "./machine-placement.js";
 import { Snapshots } from "./machine-snapshots.js";
 
@@ -97,6 +97,7 @@ const LoginHelp = ({ machine }) => html`
 /** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 function StatusCard({ machine, detail, view, canAct }) {
   const command = machine.sshUser && machine.addresses?.length > 0 && `ssh ${machine.sshUser}@${machine.addresses[0]}`;
+  const hasUsage = useSession().features.includes("usage");
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const reason = machineReason(machine);
@@ -127,27 +128,10 @@ function StatusCard({ machine, detail, view, canAct }) {
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
       <${CreationNotes} machine=${machine} />
       <${Notes} notes=${detail?.notes} />
-      <${Facts}
-        facts=${[
-          ["Server", machine.server && html`<a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>`],
-          ["Address", machine.addresses?.map((address) => html`<div key=${address}>${address}</div>`)],
-          ["Memory", size(machine.requirements.memoryMiB)],
-          ["Virtual CPUs", machine.requirements.virtualCPUs],
-          ["Type", machine.requirements.domainType.toUpperCase()],
-          ["Operating system", SYSTEMS[detail?.os]],
-          ["Firmware", FIRMWARES[detail?.firmware]],
-          ["Protection", view.pool?.highAvailability?.status === "on" && machine.server ? protectionNote(machine) : undefined],
-          ["Owner", machine.owner],
-          ["Group", machine.group],
-          [
-            "Seen outside the pool",
-            machine.unmanagedDomains?.map(({ domain, server }) => `domain ${domain} on ${server}`).join(", "),
-          ],
-          ["Saved state", machine.savedState && (machine.savedState.sharedRoot ?? `on ${machine.savedState.server}`)],
-        ]}
-      />
+      <${Overview} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
       ${command && html`<${Command} key=${command} command=${command} />`}
       ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
+      ${hasUsage && !view.isPast && html`<${SmallCharts} key=${machine.id} machine=${machine} />`}
     </section>
   `;
 }
@@ -159,7 +143,7 @@ const Events = ({ machine, view }) => html`
   <//>
 `;
 /** @param {{ machine: API.Machine }} props */
-const Load = ({ machine }) => html`<${LoadCard} title="Load of the last day" query=${{ vm: machine.name }} />`;
+const Load = ({ machine }) => html`<${LoadCard} query=${{ vm: machine.name }} />`;
 
 /** @param {{ shown: string, machine: API.Machine, view: PoolView, onClose: () => void }} props */
 function Dialogs({ shown, machine, view, onClose }) {
@@ -246,15 +230,11 @@ export function MachineScreen({ name }) {
   if (session.features.includes("storage") && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Export", "download", () => setDialog("export"), "", "Download it as OVA, qcow2 or raw"]);
   if (machine.operations.includes("delete") && !isOff) menu.push(menuItem("delete-machine", () => setDialog("delete")));
-  const runs =
-    machine.server &&
-    ["Running", "Paused", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(machine.status);
-  const hasDisplay = machine.requirements.domainType === "hvm" || detail?.asksForDisplay;
   const screens = [
     ["console", "Console"],
     ["display", "Display"],
   ];
-  if (hasDisplay) screens.reverse();
+  if (hasDisplay(machine, detail)) screens.reverse();
   /** @type {Record<string, [string, Function]>} */
   const tabs = {
     devices: ["Devices", Devices],
@@ -271,7 +251,7 @@ export function MachineScreen({ name }) {
     </p>
     <${Heading} title=${machine.name}>
       ${canAct && html`
-        ${runs &&
+        ${hasConsole(machine) &&
           screens.map(([id, word]) => html`
             <a key=${id} class="button" href=${`/ui/vms/${part(name)}/${id}`}>
               <${Icon} name=${id} size=${16} />

@@ -2,16 +2,17 @@
 import { html, useMemo, useState } from "../base/preact.js";
 import { act, allows, countAllowed, useRequests } from "../base/actions.js";
 import { addressFinder } from "../base/addresses.js";
-import { getAll, part } from "../base/api.js";
+import { getAll } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, machineStatus, needsAttention, size } from "../base/words.js";
+import { MOST_SINGLE_SHARES, useProcessorShares } from "../base/usage.js";
+import { count, digits, machineStatus, needsAttention } from "../base/words.js";
 import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Icon } from "../components/icon.js";
-import { MachineStatus, QuickAction } from "../components/machine-parts.js";
+import { ColumnChoice, actionColumn, machineColumns, useChosenColumns } from "../components/machine-columns.js";
 import { Rows } from "../components/rows.js";
 
 /** @type {Record<string, [string, (machine: MachineState) => boolean]>} */
@@ -29,6 +30,7 @@ const ORDERS = {
   server: (machine) => machine.server ?? "~",
   memory: (machine) => machine.requirements.memoryMiB,
   cpus: (machine) => machine.requirements.virtualCPUs,
+  uptime: (machine) => (machine.server && machine.bootedAt ? -Date.parse(machine.bootedAt) : -Infinity),
   owner: (machine) => machine.group ?? machine.owner ?? "~",
 };
 /** @type {MachineAction[]} */
@@ -36,12 +38,12 @@ const BULK = ["start", "stop", "reboot", "pause", "unpause", "suspend", "resume"
 
 /**
  * Orders machines by a value that many of them share. Those with the same value stay ordered by name.
- * @param {API.Machine[]} machines @param {string} order
+ * @param {API.Machine[]} machines @param {string} order @param {typeof ORDERS} orders
  */
-function arrange(machines, order) {
-  if (order === "name") return machines;
-  if (order === "-name") return machines.toReversed();
-  const groups = Map.groupBy(machines, ORDERS[order.replace("-", "")]);
+function arrange(machines, order, orders) {
+  const valueOf = orders[order.replace("-", "")];
+  if (!valueOf) return order === "-name" ? machines.toReversed() : machines;
+  const groups = Map.groupBy(machines, valueOf);
   const values = [...groups.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   if (order[0] === "-") values.reverse();
   return values.flatMap((value) => groups.get(value));
@@ -63,38 +65,6 @@ function select(machines, { text, server, status, tagged }) {
       words.every((word, at) => has(machine.name, word) || has(machine.group, word) || has(machine.owner, word) || finders[at]?.(machine)),
   );
 }
-
-/** @type {Column<API.Machine>[]} */
-const COLUMNS = [
-  {
-    id: "name",
-    title: "Name",
-    sort: true,
-    draw: (machine, tabindex) => html`
-      <a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>
-        ${machine.name}
-      </a>
-    `,
-  },
-  { id: "status", title: "Status", sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
-  {
-    id: "address",
-    title: "Address",
-    draw: ({ addresses }) =>
-      addresses?.length
-        ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
-        : html`<span class="none">–</span>`,
-  },
-  {
-    id: "server",
-    title: "Server",
-    sort: true,
-    draw: (machine) => (machine.server ? html`<span>${machine.server}</span>` : html`<span class="none">–</span>`),
-  },
-  { id: "memory", title: "Memory", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
-  { id: "cpus", title: "CPUs", sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
-  { id: "owner", title: "Group or owner", sort: true, draw: (machine) => machine.group ?? machine.owner ?? "–" },
-];
 
 /**
  * Runs an action on many machines. Each gets its own result, and eight requests are under way at once.
@@ -183,26 +153,22 @@ export function MachinesScreen() {
   const tagged = filter.tag ? (found?.tag === filter.tag ? found.ids : NONE) : undefined;
 
   const all = view.list("machines");
-  const shown = useMemo(() => arrange(select(all, { ...filter, tagged }), order), [all, location.search, tagged]);
+  const { shares, version } = useProcessorShares();
+  const isMeasured = session.features.includes("usage") && !view.isPast;
+  const shareOf = (/** @type {API.Machine} */ machine) => (isMeasured ? shares.of(machine) : undefined);
+  const matching = useMemo(() => select(all, { ...filter, tagged }), [all, location.search, tagged]);
+  const sortsByShare = matching.length <= MOST_SINGLE_SHARES;
+  const shown = useMemo(
+    () => arrange(matching, order, { ...ORDERS, cpu: sortsByShare ? (machine) => shareOf(machine) ?? -1 : undefined }),
+    [matching, order, order.endsWith("cpu") && version],
+  );
   const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
   const canAct = mayAct(session, "user") && !view.isPast;
-  /** @type {Column<API.Machine>[]} */
+  const [chosenIds, chooseColumns] = useChosenColumns();
+  const offered = useMemo(() => machineColumns({ shareOf, sortsByShare, isPast: view.isPast }), [sortsByShare, view.isPast]);
   const columns = useMemo(
-    () =>
-      canAct
-        ? [
-            ...COLUMNS,
-            {
-              id: "action",
-              title: html`<span class="hidden">Action</span>`,
-              kind: "action",
-              draw: (machine, tabindex) => html`
-                <${QuickAction} machine=${machine} tabindex=${tabindex} blockedReason=${view.blockedReason} />
-              `,
-            },
-          ]
-        : COLUMNS,
-    [canAct, view, view.blockedReason],
+    () => [...offered.filter(({ id }) => id === "name" || chosenIds.includes(id)), ...(canAct ? [actionColumn(view.blockedReason)] : [])],
+    [offered, chosenIds, canAct, view.blockedReason],
   );
   // A machine that the filter hides does not count as selected.
   const chosen = useMemo(() => (selection.size ? shown.filter((machine) => selection.has(machine.id)) : []), [shown, selection]);
@@ -268,6 +234,7 @@ export function MachinesScreen() {
         value=${filter.tag}
         onInput=${(event) => setQuery({ tag: event.target.value })}
       />
+      <${ColumnChoice} columns=${offered} chosen=${chosenIds} onChoose=${chooseColumns} />
     </div>
     <${ProblemBox} problem=${filter.tag && problem} />
     ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${keepSelected} />`}
@@ -279,7 +246,7 @@ export function MachinesScreen() {
         columns=${columns}
         order=${order}
         onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}
-        revision=${revision}
+        revision=${revision + version}
         selection=${canAct ? selection : undefined}
         onSelect=${setSelection}
       />

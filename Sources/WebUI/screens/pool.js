@@ -191,7 +191,7 @@ export function PoolScreen() {
         `)}
       </ul>
     <//>
-    <${LoadCard} title="Load of the last day" />
+    <${LoadCard} />
     <${Card}
       title="Latest"
       actions=${

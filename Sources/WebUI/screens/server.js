@@ -254,7 +254,7 @@ export function ServerScreen({ name }) {
         ]}
       />
     </section>
-    <${LoadCard} title="Load of the last day" query=${{ server: name }} />
+    <${LoadCard} query=${{ server: name }} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "reboot" && html`<${RebootDialog} name=${name} onClose=${() => setDialog(null)} />`}

@@ -33,6 +33,7 @@ declare module "*/parts/uplot.js" {
   export class uPlot {
     constructor(options: { series: Series[]; axes: Axis[]; [option: string]: unknown }, data: number[][], place: HTMLElement);
     redraw(): void;
+    setData(data: number[][]): void;
     setSize(size: { width: number; height: number }): void;
     destroy(): void;
   }
@@ -41,6 +42,9 @@ declare module "*/parts/uplot.js" {
 declare module "*/parts/xterm.js" {
   export class Terminal {
     constructor(options: object);
+    rows: number;
+    modes: { applicationCursorKeysMode: boolean };
+    buffer: { active: { baseY: number; getLine(at: number): { translateToString(isTrimmed: boolean): string } } };
     loadAddon(addon: object): void;
     open(place: HTMLElement): void;
     onData(listener: (text: string) => void): void;
@@ -60,7 +64,6 @@ declare module "*/parts/novnc.js" {
     focus(): void;
     disconnect(): void;
     sendKey(keysym: number, code?: string, isDown?: boolean): void;
-    sendCtrlAltDel(): void;
     sendCredentials(credentials: { password: string }): void;
   }
 }

@@ -70,5 +70,12 @@ type Run = (sent: Promise<unknown>) => Promise<void>;
 type Look = { word: string; symbol: string; tone: string };
 /** An entry of a menu: word, icon, action, kind, explanation. */
 type MenuItem = [string, string, () => unknown, string?, string?];
-/** The tab key reaches only the active row, so `draw` gets the tabindex for its links. */
-type Column<Item> = { id: string; title: Drawing; draw: (item: Item, tabindex: number) => Drawing; sort?: boolean; kind?: string };
+/** The tab key reaches only the active row, so `draw` gets the tabindex for its links. Without `width`, the style sheet has it. */
+type Column<Item> = {
+  id: string;
+  title: Drawing;
+  draw: (item: Item, tabindex: number) => Drawing;
+  sort?: boolean;
+  kind?: string;
+  width?: string;
+};

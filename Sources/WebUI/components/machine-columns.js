@@ -1,0 +1,133 @@
+// The columns of the list of machines. People choose them, and the browser keeps the choice.
+import { html, useState } from "../base/preact.js";
+import { part } from "../base/api.js";
+import { hasConsole, hasDisplay } from "../base/screen-pictures.js";
+import { duration, size } from "../base/words.js";
+import { Button } from "./basics.js";
+import { Check, Dialog } from "./dialog.js";
+import { Icon } from "./icon.js";
+import { MachineStatus, QuickAction } from "./machine-parts.js";
+
+const KEY = "ovm.columns";
+/** @typedef {Column<API.Machine>} MachineColumn */
+
+const nothing = () => html`<span class="none">–</span>`;
+/** @param {string} [text] */
+const words = (text) => (text ? html`<span title=${text}>${text}</span>` : nothing());
+/** @param {number} share */
+const flexible = (share) => `minmax(0, ${share}fr)`;
+
+/** @param {API.Machine} machine */
+function drawTags({ tags = {} }) {
+  const all = Object.entries(tags).map(([key, value]) => (value ? `${key}=${value}` : key));
+  return all.length ? html`<span title=${all.join(", ")}>${all.slice(0, 4).map((tag) => html`<span class="label">${tag}</span>`)}</span>` : nothing();
+}
+
+/** @param {number} [share] */
+const drawShare = (share) =>
+  share === undefined ? nothing() : html`
+    <span class="use" title="The average of the last 10 minutes">
+      <span class="share"><i style=${{ width: `${100 * share}%` }}></i></span>
+      ${`${Math.round(100 * share)} %`}
+    </span>
+  `;
+
+/**
+ * The name, and all columns that people can choose.
+ * @param {{ shareOf: (machine: API.Machine) => number | undefined, sortsByShare: boolean, isPast: boolean }} sources
+ * @returns {MachineColumn[]}
+ */
+export const machineColumns = ({ shareOf, sortsByShare, isPast }) => [
+  {
+    id: "name", title: "Name", width: "minmax(90px, 1.6fr)", sort: true,
+    draw: (machine, tabindex) => html`<a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>${machine.name}</a>`,
+  },
+  { id: "status", title: "Status", width: flexible(1.4), sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  {
+    id: "address", title: "Address", width: flexible(1.3),
+    draw: ({ addresses }) =>
+      addresses?.length
+        ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
+        : nothing(),
+  },
+  { id: "server", title: "Server", width: flexible(0.8), sort: true, draw: (machine) => words(machine.server) },
+  { id: "cpu", title: "CPU use", width: "78px", sort: sortsByShare, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
+  { id: "cpus", title: "CPUs", width: "50px", sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
+  { id: "memory", title: "Memory", width: "70px", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
+  {
+    id: "uptime", title: "Uptime", width: "68px", sort: true, kind: "number",
+    draw: (machine) => (machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : nothing()),
+  },
+  { id: "owner", title: "Group or owner", width: flexible(1.1), sort: true, draw: (machine) => words(machine.group ?? machine.owner) },
+  { id: "tags", title: "Tags", width: flexible(1.6), draw: drawTags },
+  { id: "description", title: "Description", width: flexible(2), draw: (machine) => words(machine.description) },
+];
+
+/**
+ * @param {string} [blockedReason]
+ * @returns {MachineColumn}
+ */
+export const actionColumn = (blockedReason) => ({
+  id: "action",
+  title: html`<span class="hidden">Action</span>`,
+  width: "138px",
+  kind: "action",
+  draw: (machine, tabindex) => {
+    const kind = hasDisplay(machine) ? "display" : "console";
+    return html`
+      <${QuickAction} machine=${machine} tabindex=${tabindex} blockedReason=${blockedReason} />
+      <a
+        class="icon-button"
+        hidden=${!hasConsole(machine)}
+        href=${`/ui/vms/${part(machine.name)}/${kind}`}
+        tabindex=${tabindex}
+        aria-label=${`Open the ${kind}`}
+        title=${`Open the ${kind} of ${machine.name}`}>
+        <${Icon} name=${kind} />
+      </a>
+    `;
+  },
+});
+
+/** A small window has room for fewer columns. */
+const standard = () => ["status", "address", "cpu", ...(window.innerWidth > 1100 ? ["server", "memory", "tags"] : [])];
+
+/**
+ * The ids of the chosen columns, and a function that changes them. Undefined brings back the standard ones.
+ * @returns {[string[], (ids?: string[]) => void]}
+ */
+export function useChosenColumns() {
+  const read = () => localStorage.getItem(KEY)?.split(" ") ?? standard();
+  const [ids, setIds] = useState(read);
+  const choose = (/** @type {string[]} */ next) => {
+    if (next) localStorage.setItem(KEY, next.join(" "));
+    else localStorage.removeItem(KEY);
+    setIds(read());
+  };
+  return [ids, choose];
+}
+
+/** @param {{ columns: MachineColumn[], chosen: string[], onChoose: (ids?: string[]) => void }} props */
+export function ColumnChoice({ columns, chosen, onChoose }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const toggle = (/** @type {string} */ id) => onChoose(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id]);
+  return html`
+    <${Button} kind="column-choice" icon="settings" onClick=${() => setIsOpen(true)}>Columns<//>
+    ${isOpen && html`
+      <${Dialog} title="Columns" onClose=${() => setIsOpen(false)}>
+        <div class="fields">
+          <div class="pair">
+            ${columns.slice(1).map(({ id, title }) => html`
+              <${Check} key=${id} label=${title} checked=${chosen.includes(id)} onChange=${() => toggle(id)} />
+            `)}
+          </div>
+          <p class="note">This browser keeps your choice.</p>
+        </div>
+        <footer>
+          <${Button} onClick=${() => onChoose()}>Standard columns<//>
+          <${Button} kind="primary" onClick=${() => setIsOpen(false)}>Done<//>
+        </footer>
+      <//>
+    `}
+  `;
+}
