@@ -14,9 +14,11 @@ TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".s
 META = {"meta": {"index": 1, "master": "xen01", "term": 1}}
 ACCOUNT = {"name": "anna", "role": "administrator", "groups": [], "status": "active", "hasPassword": True, "hasCertificate": False,
            "isYours": True, "seesWholePool": True, "tokenCount": 0}
-SESSION = {"features": ["storage"], "singleSignOn": False, "account": ACCOUNT} | META
+SESSION = {"features": ["storage", "usage"], "singleSignOn": False, "account": ACCOUNT} | META
 TONES = ["Running"] * 16 + ["PoweredOff"] * 3 + ["Paused"]
 BATCH = 0.1
+USAGE = {"times": [int(time.time()) - 15 * step for step in range(240, 0, -1)]}
+USAGE |= {measure: [0.5] * 240 for measure in ("processors", "memory", "diskRead", "diskWritten", "networkReceived", "networkSent")}
 
 
 def imagined_server(number):
@@ -32,7 +34,8 @@ def machine(number, chance):
     size = chance.choice([1024, 2048, 4096])
     needs = {"memoryMiB": size, "virtualCPUs": size // 1024, "maximumMemoryMiB": size, "maximumVirtualCPUs": 4, "newImageMiB": 0, "diskPaths": [f"/OVS/vm{number}.img"],
              "interfaces": [{"bridge": "xenbr0", "rateKbps": 10000}], "domainType": "hvm", "onCrash": "destroy", "onPowerOff": "destroy", "onReboot": "restart"}
-    return {"id": number, "name": f"{chance.choice(['web', 'db', 'app', 'build'])}{number:05}", "status": status, "cause": f"The guest runs on server {home}.", "epoch": 1, "tagCount": 0,
+    return {"id": number, "name": f"{chance.choice(['web', 'db', 'app', 'build'])}{number:05}", "status": status, "cause": f"The guest runs on server {home}.", "epoch": 1, "tagCount": 2,
+            "tags": {"stage": "production", "team": f"t{number % 9}"},
             "operations": ["stop", "reboot", "pause"] if status == "Running" else ["start", "delete"], "locked": False, "intent": "running", "autostart": True, "preferredServers": [],
             "startOrder": 5, "startDelaySeconds": 0, "owner": "anna", "uuid": f"{number:032x}", "requirements": needs, **({} if status == "PoweredOff" else {"server": home})}
 
@@ -83,11 +86,17 @@ class ImaginedPool:
                 return self.pool
             case ["vms", name]:
                 found = next((document for document in self.lists["machines"] if document["name"] == name), {})
-                return found | {"configuration": "", "configurationVersion": "1"}
+                return found | {"configuration": "vnc = 0", "configurationVersion": "1"}
             case ["vms", name, "tags"]:
                 return {"machine": name, "tags": []}
             case ["templates", name]:
                 return next((document for document in self.lists["templates"] if document["name"] == name), {})
+            case ["usage"]:
+                return USAGE
+            case ["usage", "machines"]:
+                return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in range(64, len(self.lists["machines"]), 64)]}
+            case ["backup-status"]:
+                return {"machines": []}
             case ["networks"]:
                 return {"networks": []}
             case ["accounts", _, "ssh-keys"]:
@@ -122,6 +131,8 @@ class ImaginedHandler(BaseHTTPRequestHandler):
         path = urlsplit(self.path).path
         if path == "/v1/watch":
             self.watch()
+        elif path.endswith("/console/log"):
+            self.reply("text/plain", b"login: ")
         elif path.startswith("/v1/"):
             answer = SESSION if path == "/v1/session" else self.server.pool.answer(self.path)
             self.reply("application/json", json.dumps(answer).encode())

@@ -23,7 +23,7 @@ def test_the_imagined_pool_follows_the_api():
     pool = large_pool.ImaginedPool(machines=20, changes=10)
     name = pool.lists["machines"][0]["name"]
     checked("GET /v1/session", 200, large_pool.SESSION)
-    paths = "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks"
+    paths = "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks usage usage/machines backup-status"
     for path in [*paths.split(), "accounts/{name}/ssh-keys"]:
         checked(f"GET /v1/{path}", 200, pool.answer(f"/v1/{path}".format(name=name)))
 

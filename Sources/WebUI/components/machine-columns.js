@@ -90,7 +90,7 @@ export const actionColumn = (blockedReason) => ({
 });
 
 /** A small window has room for fewer columns. */
-const standard = () => ["status", "address", "cpu", ...(window.innerWidth > 1100 ? ["server", "memory", "tags"] : [])];
+const standard = () => ["status", "address", "server", "cpu", ...(window.innerWidth > 1100 ? ["memory", "tags"] : [])];
 
 /**
  * The ids of the chosen columns, and a function that changes them. Undefined brings back the standard ones.

@@ -34,8 +34,8 @@ function LastBackup({ machine, view }) {
   `;
 }
 
-/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
-export function Overview({ machine, detail, view, canAct }) {
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean, children: Drawing }} props */
+export function Overview({ machine, detail, view, canAct, children }) {
   const hasBackups = useSession().features.includes("storage") && !view.isPast;
   /** @param {string} field @param {Drawing} value @param {string} [kind] */
   const changeable = (field, value, kind = "") =>
@@ -78,6 +78,7 @@ export function Overview({ machine, detail, view, canAct }) {
           ${canAct && changeable("tags", machine.tagCount ? "Change the tags" : "Add tags", "hint")}
           ${canAct && !machine.description && changeable("description", "Add a description", "hint")}
         </div>
+        ${children}
       </div>
       ${canAct && html`<${ScreenPicture} key=${machine.id} machine=${machine} detail=${detail} view=${view} />`}
     </div>

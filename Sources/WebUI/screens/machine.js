@@ -128,9 +128,10 @@ function StatusCard({ machine, detail, view, canAct }) {
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
       <${CreationNotes} machine=${machine} />
       <${Notes} notes=${detail?.notes} />
-      <${Overview} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
-      ${command && html`<${Command} key=${command} command=${command} />`}
-      ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
+      <${Overview} machine=${machine} detail=${detail} view=${view} canAct=${canAct}>
+        ${command && html`<${Command} key=${command} command=${command} />`}
+        ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
+      <//>
       ${hasUsage && !view.isPast && html`<${SmallCharts} key=${machine.id} machine=${machine} />`}
     </section>
   `;
