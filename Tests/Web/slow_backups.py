@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORD, Pool, Screen, eventually, log_in
 from playwright.sync_api import expect
+from test_import import DISK, esxi_folder
 from test_screens import findings
 
 # restic needs a second to open a target, and a backup opens it several times.
@@ -32,11 +33,11 @@ def await_restore(page):
 
 @pytest.fixture
 def small_pool(browser, pool, tmp_path_factory):
-    """Makes pools of one server, with a page of their administrator. The shared pool would keep the machines and the alerts."""
+    """Makes pools, with a page of their administrator. The shared pool would keep the machines and the alerts."""
     made = []
 
-    def make():
-        own = Pool(pool.ovm, str(tmp_path_factory.mktemp("small")), "--servers", "1")
+    def make(servers=1):
+        own = Pool(pool.ovm, str(tmp_path_factory.mktemp("small")), "--servers", str(servers))
         made.append(own)
         context = browser.new_context(storage_state=log_in(browser, own), ignore_https_errors=True, bypass_csp=True, viewport={"width": 1360, "height": 860})
         made.append(context)
@@ -152,3 +153,65 @@ def test_from_the_first_target_to_a_restored_pool(browser, small_pool, tmp_path)
     answer(page, "Done")
     assert disks(pool, "clinic")[0].read_bytes() == content
     screen.check(isProvoked=True)
+
+
+def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
+    """Imports a machine, puts it into a VLAN, protects it, backs it up, restores it, and empties its server. Commands only check results."""
+    pool, screen = small_pool(servers=3)
+    machine = lambda name: json.loads(pool.run("vm", "show", name, "-o", "json"))
+    page = screen.open()
+    visit = lambda name: page.get_by_role("navigation").get_by_role("link", name=name).click()
+    send = lambda button: page.get_by_role("dialog").get_by_role("button", name=button).click()
+    status = page.locator(".state .now .status")
+
+    visit("Networks")
+    page.get_by_role("button", name="New network").click()
+    page.get_by_label("Name", exact=True).fill("office")
+    page.get_by_label("VLAN ID").fill("42")
+    send("Create")
+    expect(page.locator(".state")).to_contain_text("Ready on 3 of 3 servers", timeout=SLOW)
+
+    visit("Backups")
+    page.get_by_role("tab", name="Targets").click()
+    page.get_by_role("button", name="Add a target").click()
+    page.get_by_label("Name").fill("vault")
+    page.get_by_label("Address").fill(str(tmp_path / "vault"))
+    page.get_by_label("I have stored").check()
+    send("Add")
+    expect(page.get_by_role("listitem").filter(has_text="No plan uses it")).to_be_visible(timeout=SLOW)
+
+    screen.open("vms/new?from=import")
+    page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
+    page.get_by_role("button", name="Upload").click()
+    for network in ("VM Network", "Backup"):
+        page.get_by_label(f'Network for "{network}"').select_option("office")
+    page.get_by_label("Name", exact=True).fill("ledger")
+    expect(page.locator(".card", has=page.locator(".facts"))).to_contain_text("ledger", timeout=SLOW)
+    page.locator("footer").get_by_role("button", name="Import").click()
+
+    page.get_by_role("tab", name="Placement").click()
+    page.get_by_role("button", name="Change", exact=True).click()
+    page.get_by_label("Restart elsewhere if its server fails").select_option("on")
+    send("Save")
+    page.get_by_role("button", name="Start", exact=True).click()
+    expect(status).to_have_text("Running", timeout=SLOW)
+    expect(page.locator(".overview")).to_contain_text("Protected", timeout=SLOW)
+    assert [interface["bridge"] for interface in machine("ledger")["interfaces"]] == ["office", "office"]
+
+    page.get_by_role("link", name="Never").click()
+    page.get_by_role("button", name="Back up now").click()
+    send("Back up")
+    expect(page.locator(".overview .facts")).to_contain_text("s ago", timeout=SLOW)
+    choose(page, "Actions for backup", "Restore")
+    page.get_by_label("Name of the new machine").fill("copy")
+    send("Restore")
+    await_restore(page)
+    assert disks(pool, "copy")[0].read_bytes() == DISK
+
+    server = machine("ledger")["server"]
+    page.locator(".overview").get_by_role("link", name=server).click()
+    page.get_by_role("button", name="Maintenance").click()
+    send("Begin, and migrate")
+    eventually(lambda: json.loads(pool.run("server", "show", server, "-o", "json"))["machineCount"] == 0, SLOW / 1000)
+    eventually(lambda: machine("ledger")["status"] == "Running")
+    screen.check()

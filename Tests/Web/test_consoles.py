@@ -102,12 +102,12 @@ def test_the_keyboard_of_a_phone(tab, pool, kind, interrupt):
 @pytest.fixture
 def installer(pool, tmp_path):
     (tmp_path / "setup.iso").write_bytes((bytes(32768) + b"\x01CD001\x01").ljust(1 << 20, b"\0"))
-    pool.run("iso", "upload", str(tmp_path / "setup.iso"))
+    pool.run("iso", "upload", str(tmp_path / "setup.iso"), "--name", "setup")
     pool.run("vm", "create", "--file", "-", text='name = "installer"\ntype = "hvm"\nmemory = 64\ndisk = [",raw,hdc,ro,devtype=cdrom"]\n')
     yield
     pool.run("vm", "stop", "installer", "--force", "--yes", isChecked=False)
     pool.run("vm", "delete", "installer", "--yes")
-    pool.run("iso", "delete", "setup.iso", "--yes")
+    pool.run("iso", "delete", "setup")
 
 
 def test_power_and_cd_without_leaving_the_display(tab, pool, installer):
@@ -117,7 +117,7 @@ def test_power_and_cd_without_leaving_the_display(tab, pool, installer):
     expect(page.get_by_role("button", name="Keys")).to_be_disabled()
     page.get_by_role("button", name="Start").click()
     expect(page.get_by_role("status")).to_have_text("Connected", timeout=20000)
-    for label, isInserted in (("setup.iso, 1 MiB", True), ("No CD", False)):
+    for label, isInserted in (("setup, 1 MiB", True), ("No CD", False)):
         expect(page.locator("header .status")).to_have_text("Running", timeout=20000)
         page.get_by_role("button", name="CD").click()
         page.get_by_label("ISO file").select_option(label=label)

@@ -85,7 +85,7 @@ def test_a_viewer_gets_no_screen(tab, pool):
     expect(screen.open("vms/win2003/display").get_by_role("status")).to_contain_text("may not")
     screen.check()
     page.close()
-    pool.run("account", "revoke", "onlooker", "--yes")
+    pool.run("account", "revoke", "onlooker")
 
 
 @pytest.fixture

@@ -9,9 +9,9 @@ const [LINES, COLUMNS] = [14, 100];
 const LONGEST_LOOK = 12000;
 
 /**
- * `image` is a data URL. `boot` names the run of the guest. A failure is kept too, so that the page does not try again by itself.
+ * `image` is a data URL. `bootedAt` names the run of the guest. A failure is kept too, so that the page does not try again by itself.
  * @typedef {{ image?: string, text?: string, failure?: string }} Sight
- * @typedef {Sight & { at: number, boot: string }} ScreenPicture
+ * @typedef {Sight & { at: number, bootedAt: string }} ScreenPicture
  */
 
 /** @param {string} name @param {string} kind */
@@ -29,8 +29,6 @@ export const hasConsole = ({ server, status }) =>
 export const hasDisplay = (machine, detail) =>
   Boolean(detail?.asksForDisplay) || (machine.requirements.domainType === "hvm" && !/(^|;)\s*vnc\s*=\s*0/m.test(detail?.configuration ?? ""));
 
-/** @param {API.Machine} machine */
-const bootOf = (machine) => String(machine.bootedAt);
 /** @param {Session} session @param {API.Machine} machine */
 const placeOf = (session, machine) => `${PREFIX}${machine.uuid} of ${session.account.name}`;
 const places = () => Object.keys(sessionStorage).filter((place) => place.startsWith(PREFIX));
@@ -39,18 +37,12 @@ const stored = (place) => JSON.parse(sessionStorage.getItem(place));
 
 export const forgetPictures = () => places().forEach((place) => sessionStorage.removeItem(place));
 
-/**
- * The picture of the present run of the guest, if the tab has one.
- * @param {Session} session @param {API.Machine} machine
- */
-export function pictureOf(session, machine) {
-  const picture = stored(placeOf(session, machine));
-  return picture?.boot === bootOf(machine) ? picture : undefined;
-}
+/** @param {Session} session @param {API.Machine} machine */
+export const pictureOf = (session, machine) => stored(placeOf(session, machine));
 
 /** @param {Session} session @param {API.Machine} machine @param {Sight} sight */
 export function keepPicture(session, machine, sight) {
-  const picture = { ...sight, at: Date.now(), boot: bootOf(machine) };
+  const picture = { ...sight, at: Date.now(), bootedAt: machine.bootedAt };
   const known = places().map((place) => ({ place, at: stored(place).at }));
   for (const { place } of known.sort((a, b) => b.at - a.at).slice(MOST_PICTURES - 1)) sessionStorage.removeItem(place);
   try {

@@ -1,5 +1,5 @@
 // The picture of a machine's screen on its page. A click on it opens the display or the console.
-import { html, useEffect, useMemo, useState } from "../base/preact.js";
+import { html, useEffect, useLayoutEffect, useState } from "../base/preact.js";
 import { part } from "../base/api.js";
 import { readRoute } from "../base/route.js";
 import { hasConsole, hasDisplay, keepPicture, lookAt, pictureOf } from "../base/screen-pictures.js";
@@ -19,16 +19,17 @@ export function ScreenPicture({ machine, detail, view }) {
   const session = useSession();
   useTicks(5000);
   const [isLooking, setIsLooking] = useState(false);
-  const [taken, setTaken] = useState(/** @type {{ bootedAt: string, picture: import("../base/screen-pictures.js").ScreenPicture }} */ (null));
-  const kept = useMemo(() => pictureOf(session, machine), [machine.bootedAt]);
+  const [kept, setKept] = useState(/** @type {import("../base/screen-pictures.js").ScreenPicture} */ (null));
+  // A console that closes leaves its picture only after this component has been drawn.
+  useLayoutEffect(() => setKept(pictureOf(session, machine)), []);
   const runs = hasConsole(machine);
-  const picture = runs ? (taken && taken.bootedAt === machine.bootedAt ? taken.picture : kept) : undefined;
+  const picture = runs && kept?.bootedAt === machine.bootedAt ? kept : undefined;
   const isDisplay = hasDisplay(machine, detail);
   const mayLook = runs && Boolean(detail) && !view.blockedReason && !isLooking;
   const look = async () => {
     setIsLooking(true);
     const sight = await lookAt(machine.name, isDisplay);
-    setTaken({ bootedAt: machine.bootedAt, picture: keepPicture(session, machine, sight) });
+    setKept(keepPicture(session, machine, sight));
     setIsLooking(false);
   };
   // A link to one of the tabs is not about the screen.
