@@ -94,7 +94,8 @@ class ImaginedPool:
             case ["usage"]:
                 return USAGE
             case ["usage", "machines"]:
-                return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in range(64, len(self.lists["machines"]), 64)]}
+                here = range(64, len(self.lists["machines"]), 64)
+                return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in here]}
             case ["backup-status"]:
                 return {"machines": []}
             case ["networks"]:

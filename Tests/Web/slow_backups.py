@@ -156,7 +156,7 @@ def test_from_the_first_target_to_a_restored_pool(browser, small_pool, tmp_path)
 
 
 def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
-    """Imports a machine, puts it into a VLAN, protects it, backs it up, restores it, and empties its server. Commands only check results."""
+    """Imports a machine, puts it into a VLAN, protects it, backs it up, restores it, and empties its server. Commands only look."""
     pool, screen = small_pool(servers=3)
     machine = lambda name: json.loads(pool.run("vm", "show", name, "-o", "json"))
     page = screen.open()

@@ -61,8 +61,8 @@ def key_events(*keysyms):
     return b"".join(bytes([4, isDown, 0, 0]) + keysym.to_bytes(4) for isDown, keysym in moves)
 
 
-@pytest.mark.parametrize("kind, keys, wanted", [("display", "Ctrl Alt F2", key_events(0xFFE3, 0xFFE9, 0xFFBF)), ("console", "Ctrl W", b"\x17")],
-                         ids=["display", "console"])
+@pytest.mark.parametrize("kind, keys, wanted", [
+    ("display", "Ctrl Alt F2", key_events(0xFFE3, 0xFFE9, 0xFFBF)), ("console", "Ctrl W", b"\x17")], ids=["display", "console"])
 def test_special_keys_and_a_window_of_its_own(tab, kind, keys, wanted):
     screen = tab()
     sent = sent_by(screen.page)

@@ -65,7 +65,8 @@ def test_the_picture_takes_one_look_and_disturbs_nobody(tab):
 def test_a_text_console_shows_its_last_lines_until_the_log_out(tab, pool):
     screen = tab(storage_state=None)
     assert screen.page.request.post(f"{pool.address}v1/session", data={"name": pool.name, "password": pool.password}).ok
-    screen.page.route("**/console/log", lambda route: route.fulfill(body="old\n" * 99 + "\x1b[1;32m OK \x1b[0m<b>\r\n10 %\r99 %\r\nlogin: "))
+    log = "old\n" * 99 + "\x1b[1;32m OK \x1b[0m<b>\r\n10 %\r99 %\r\nlogin: "
+    screen.page.route("**/console/log", lambda route: route.fulfill(body=log))
     page = screen.open("vms/edge-router")
     expect(page.locator(".screen-picture pre")).to_be_visible(timeout=20000)
     assert page.locator(".screen-picture pre").text_content() == "old\n" * 11 + " OK <b>\n99 %\nlogin:"

@@ -45,7 +45,8 @@ export function displayKeyboard(send) {
   const press = (/** @type {string[]} */ keys) => {
     // QEMU presses only the key that has the letter, as on a US keyboard.
     const all = SHIFTED.test(keys.at(-1)) ? ["Shift", ...keys] : keys;
-    const move = (/** @type {boolean} */ isDown) => (/** @type {string} */ key) => send(KEYS[key]?.[0] ?? keysym(key), KEYS[key]?.[1], isDown);
+    const move = (/** @type {boolean} */ isDown) => (/** @type {string} */ key) =>
+      send(KEYS[key]?.[0] ?? keysym(key), KEYS[key]?.[1], isDown);
     all.forEach(move(true));
     all.toReversed().forEach(move(false));
   };

@@ -18,16 +18,17 @@ const LONGEST_LOOK = 12000;
 export const socketAddress = (name, kind) =>
   `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/v1/vms/${part(name)}/${kind}`;
 
+const WITH_CONSOLE = ["Running", "Paused", "Pausing", "Unpausing", "ShuttingDown", "Rebooting", "Migrating", "Initializing"];
 /** @param {API.Machine} machine */
-export const hasConsole = ({ server, status }) =>
-  Boolean(server) && ["Running", "Paused", "Pausing", "Unpausing", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(status);
+export const hasConsole = ({ server, status }) => Boolean(server) && WITH_CONSOLE.includes(status);
 
 /**
  * Xen gives an HVM guest a display unless its vm.cfg turns that off. Only the whole document (`detail`) has the vm.cfg.
  * @param {API.Machine} machine @param {API.Machine} [detail]
  */
 export const hasDisplay = (machine, detail) =>
-  Boolean(detail?.asksForDisplay) || (machine.requirements.domainType === "hvm" && !/(^|;)\s*vnc\s*=\s*0/m.test(detail?.configuration ?? ""));
+  Boolean(detail?.asksForDisplay) ||
+  (machine.requirements.domainType === "hvm" && !/(^|;)\s*vnc\s*=\s*0/m.test(detail?.configuration ?? ""));
 
 /** @param {Session} session @param {API.Machine} machine */
 const placeOf = (session, machine) => `${PREFIX}${machine.uuid} of ${session.account.name}`;
@@ -118,4 +119,5 @@ async function lookAtDisplay(name) {
  * @returns {Promise<Sight>}
  */
 export const lookAt = (name, isDisplay) =>
-  (isDisplay ? lookAtDisplay(name) : get(`/vms/${part(name)}/console/log`).then(sightOfText)).catch(({ message }) => ({ failure: message }));
+  (isDisplay ? lookAtDisplay(name) : get(`/vms/${part(name)}/console/log`).then(sightOfText))
+    .catch(({ message }) => ({ failure: message }));

@@ -206,8 +206,10 @@ export const LoadCard = ({ query = {} }) => useSession().features.includes("usag
  */
 function linePath(values, top) {
   if (values.length === 1) return linePath([values[0], values[0]], top);
-  const point = (/** @type {number} */ at) => `${((100 * at) / (values.length - 1)).toFixed(1)} ${(100 - (100 * values[at]) / top).toFixed(1)}`;
-  return values.map((value, at) => (value === null ? "" : `${(values[at - 1] ?? null) === null ? `M${point(at)}` : ""}L${point(at)}`)).join("");
+  const point = (/** @type {number} */ at) =>
+    `${((100 * at) / (values.length - 1)).toFixed(1)} ${(100 - (100 * values[at]) / top).toFixed(1)}`;
+  const begin = (/** @type {number} */ at) => (typeof values[at - 1] === "number" ? "" : `M${point(at)}`);
+  return values.map((value, at) => (value === null ? "" : `${begin(at)}L${point(at)}`)).join("");
 }
 
 /** @param {{ subject: Subject, load?: Load, isLive: boolean, word?: (share: number) => string }} props */

@@ -20,7 +20,8 @@ const flexible = (share) => `minmax(0, ${share}fr)`;
 /** @param {API.Machine} machine */
 function drawTags({ tags = {} }) {
   const all = Object.entries(tags).map(([key, value]) => (value ? `${key}=${value}` : key));
-  return all.length ? html`<span title=${all.join(", ")}>${all.slice(0, 4).map((tag) => html`<span class="label">${tag}</span>`)}</span>` : nothing();
+  if (!all.length) return nothing();
+  return html`<span title=${all.join(", ")}>${all.slice(0, 4).map((tag) => html`<span class="label">${tag}</span>`)}</span>`;
 }
 
 /** @param {number} [share] */
@@ -56,7 +57,8 @@ export const machineColumns = ({ shareOf, sortsByShare, isPast }) => [
   { id: "memory", title: "Memory", width: "70px", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
   {
     id: "uptime", title: "Uptime", width: "68px", sort: true, kind: "number",
-    draw: (machine) => (machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : nothing()),
+    draw: (machine) =>
+      machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : nothing(),
   },
   { id: "owner", title: "Group or owner", width: flexible(1.1), sort: true, draw: (machine) => words(machine.group ?? machine.owner) },
   { id: "tags", title: "Tags", width: flexible(1.6), draw: drawTags },

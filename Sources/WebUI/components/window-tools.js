@@ -21,7 +21,8 @@ export function CDDialog({ machine, view, onClose }) {
   const submit = (/** @type {Form} */ form) => {
     const [path, address] = [form.get("path"), /** @type {const} */ (`/vms/${part(machine.name)}/cds/${part(drive.device)}`)];
     if (path === (drive.path ?? "")) return undefined;
-    return change(machine, path ? "Insert" : "Eject", () => (path ? request("PUT", address, { body: { path } }) : request("DELETE", address)));
+    if (!path) return change(machine, "Eject", () => request("DELETE", address));
+    return change(machine, "Insert", () => request("PUT", address, { body: { path } }));
   };
   return html`
     <${FormDialog} title=${`CD of ${machine.name}`} action="Change" isDisabled=${!drive} onClose=${onClose} onSubmit=${submit}>
@@ -30,7 +31,12 @@ export function CDDialog({ machine, view, onClose }) {
         <p>This machine has no CD drive. Add one under <a href=${`/ui/vms/${part(machine.name)}?tab=devices`}>Devices</a>.</p>
       `}
       ${drives.length > 1 && html`
-        <${Field} label="Drive" value=${drive.device} options=${drives.map((disk) => disk.device)} onChange=${(event) => setDevice(event.target.value)} />
+        <${Field}
+          label="Drive"
+          value=${drive.device}
+          options=${drives.map((disk) => disk.device)}
+          onChange=${(event) => setDevice(event.target.value)}
+        />
       `}
       ${drive && html`
         <${Field}
@@ -161,8 +167,12 @@ export function PhoneKeyboard({ keyboard }) {
         onInput=${sendDifference}
         onKeyDown=${pressReal}></textarea>
       ${["Esc", "Tab"].map((key) => html`<${Button} key=${key} onClick=${() => pressExtra(key)}>${key}<//>`)}
-      ${["Ctrl", "Alt"].map((key) => html`<${Button} key=${key} aria-pressed=${held.includes(key)} onClick=${() => toggle(key)}>${key}<//>`)}
-      ${Object.entries(ARROWS).map(([key, sign]) => html`<${Button} key=${key} aria-label=${key} onClick=${() => pressExtra(key)}>${sign}<//>`)}
+      ${["Ctrl", "Alt"].map((key) => html`
+        <${Button} key=${key} aria-pressed=${held.includes(key)} onClick=${() => toggle(key)}>${key}<//>
+      `)}
+      ${Object.entries(ARROWS).map(([key, sign]) => html`
+        <${Button} key=${key} aria-label=${key} onClick=${() => pressExtra(key)}>${sign}<//>
+      `)}
     </div>
   `;
 }

@@ -21,9 +21,9 @@ function Age({ at, after = "" }) {
 
 /** @param {{ machine: API.Machine, view: PoolView }} props */
 function LastBackup({ machine, view }) {
-  const tasks = view.list("tasks").filter(({ target }) => target === machine.name);
+  const tasks = [...view.tasks.values()].filter(({ target, kind }) => target === machine.name && /back-?up/.test(kind));
   const read = (/** @type {AbortSignal} */ signal) => get("/backup-status", { consistency: "stale", vm: machine.name }, signal);
-  const { value } = useReading(read, machine.id, `${tasks.map(({ status }) => status)} ${machine.tagCount} ${useTicks(60000)}`);
+  const { value } = useReading(read, machine.id, `${tasks.map(({ status }) => status)} ${useTicks(60000)}`);
   const results = value?.machines[0]?.results;
   if (!results) return "–";
   const time = results.flatMap((result) => result.time ?? []).sort().at(-1);

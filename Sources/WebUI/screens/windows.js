@@ -32,8 +32,7 @@ function useObstacle(name) {
   if (!mayAct(useSession(), "user")) return "This account may not open consoles.";
   if (view.isPast) return "An earlier moment has no consoles.";
   if (!machine) return view.isComplete ? `There is no machine ${name}.` : undefined;
-  if (machine.status === "Unknown") return "The server of the machine does not answer.";
-  return hasConsole(machine) ? undefined : "The machine does not run.";
+  return machine.server ? undefined : "The machine does not run.";
 }
 
 /** The keyboard of a phone covers the lower part of the window. Returns the height of the rest. */
@@ -99,6 +98,7 @@ function Frame({ name, kind, state, place, keyboard, focus, children }) {
   const other = kind === "console" ? "display" : "console";
   /** @type {MenuItem[]} */
   const more = [
+    window.innerWidth <= 760 && !isDead && ["Type a text", "edit", () => setDialog("text")],
     [`Show the ${other}`, other, () => go(`${page}/${other}${location.search}`, { isReplacing: true })],
     kind === "console" && ["Show the log", "history", () => window.open(`/v1/vms/${part(name)}/console/log`)],
     document.fullscreenEnabled && ["Full screen", "larger", () => place.current.requestFullscreen().then(focus)],
@@ -127,7 +127,7 @@ function Frame({ name, kind, state, place, keyboard, focus, children }) {
             <${Button} kind="for-touch" icon="keyboard" aria-pressed=${hasKeyboard} onClick=${() => setHasKeyboard(!hasKeyboard)}>
               <span class="hidden">Keyboard</span>
             <//>
-            <${Menu} label="More actions" items=${[window.innerWidth <= 760 && !isDead && ["Type a text", "edit", () => setDialog("text")], ...more]} />
+            <${Menu} label="More actions" items=${more} />
           </div>
         `}
       </header>
