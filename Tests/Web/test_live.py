@@ -91,7 +91,7 @@ def test_a_viewer_gets_no_screen(tab, pool):
 
 @pytest.fixture
 def lively(pool):
-    pool.run("vm", "create", "--file", "-", text='name = "lively"\nmemory = 64\ndescription = "The shop <b>"\n')
+    pool.run("vm", "create", "--file", "-", text='name = "lively"\nmemory = 64\nOVM_description = "The shop <b>"\n')
     pool.run("vm", "tag", "set", "lively", "stage=test")
     yield "lively"
     pool.run("vm", "stop", "lively", "--force", "--yes", isChecked=False)
@@ -118,7 +118,7 @@ def test_the_small_charts_and_the_list_show_the_real_use(tab):
     screen = tab()
     page = screen.open("vms/web01?tab=history")
     # A simulated guest uses an eighth of its CPUs.
-    for title, text in (("CPU", r"\b[1-9]\d? % used"), ("Memory", "GiB"), ("Disk", r"\d kB/s read"), ("Network", r"\d kB/s in")):
+    for title, text in (("CPU", r"\b[1-9]\d? % used"), ("Memory", "GiB"), ("Disk", r"\d [kM]B/s read"), ("Network", r"\d [kM]B/s in")):
         expect(page.get_by_role("group", name=f"{title} load")).to_contain_text(re.compile(text), timeout=MEASURED)
     page.get_by_role("link", name="Machines").first.click()
     for name in ("web01", "win2003", "erp-db01", "edge-router", "build-agent-3"):

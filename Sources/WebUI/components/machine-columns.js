@@ -62,7 +62,6 @@ export const machineColumns = ({ shareOf, sortsByShare, isPast }) => [
   },
   { id: "owner", title: "Group or owner", width: flexible(1.1), sort: true, draw: (machine) => words(machine.group ?? machine.owner) },
   { id: "tags", title: "Tags", width: flexible(1.6), draw: drawTags },
-  { id: "description", title: "Description", width: flexible(2), draw: (machine) => words(machine.description) },
 ];
 
 /**

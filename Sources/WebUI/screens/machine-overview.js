@@ -51,7 +51,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
   return html`
     <div class="overview">
       <div class="about">
-        ${machine.description && html`<p class="description">${changeable("description", machine.description)}</p>`}
+        ${detail?.description && html`<p class="description">${changeable("description", detail.description)}</p>`}
         <${Facts}
           facts=${[
             ["Server", machine.server && html`<a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>`],
@@ -76,7 +76,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
           `)}
           ${further > 0 && html`<span class="note">and ${further} more</span>`}
           ${canAct && changeable("tags", machine.tagCount ? "Change the tags" : "Add tags", "hint")}
-          ${canAct && !machine.description && changeable("description", "Add a description", "hint")}
+          ${canAct && detail && !detail.description && changeable("description", "Add a description", "hint")}
         </div>
         ${children}
       </div>
