@@ -159,9 +159,9 @@ def test_everything_works_by_keyboard(tab):
     page.keyboard.press("Control+k")
     page.keyboard.type("machines")
     page.keyboard.press("Enter")
-    page.locator("[data-row='0'] a").focus()
+    page.locator("[data-row='0'] .cell-name a").focus()
     page.keyboard.press("ArrowDown")
-    expect(page.locator("[data-row='1'] a")).to_be_focused()
+    expect(page.locator("[data-row='1'] .cell-name a")).to_be_focused()
     page.keyboard.press("Space")
     expect(page.get_by_text("1 selected")).to_be_visible()
     page.keyboard.press("Enter")
@@ -173,7 +173,7 @@ def test_neither_the_focus_nor_a_click_passes_to_another_machine(tab):
     """The list uses the elements of its rows again."""
     screen = tab()
     page = screen.open("vms")
-    first = page.locator("[data-row='0'] a")
+    first = page.locator("[data-row='0'] .cell-name a")
     search = "text => { const field = document.querySelector('.find input'); field.value = text; field.dispatchEvent(new Event('input', { bubbles: true })); }"
     name = first.text_content().strip()
     first.focus()
