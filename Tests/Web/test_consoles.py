@@ -128,5 +128,6 @@ def test_power_and_cd_without_leaving_the_display(tab, pool, installer):
     page.get_by_label("Switch off now").check()
     page.get_by_role("dialog").get_by_role("button", name="Stop").click()
     expect(page.get_by_role("button", name="Start")).to_be_enabled(timeout=20000)
-    # The display may be asked for a moment before the guest has one.
+    # The display may be asked for a moment before the guest has one. noVNC reports that too.
+    screen.messages = [message for message in screen.messages if not message.endswith("novnc.js")]
     screen.check(isProvoked=True)

@@ -257,7 +257,8 @@ export function DisplayScreen({ name }) {
       const { default: RFB } = await import("../parts/novnc.js");
       if (!isOpen) return;
       const own = new RFB(element, socketAddress(name, "display"), { shared: true });
-      let failure = "The display cannot be opened. The machine may have only a console.";
+      const isRunning = now.named("machines", name)?.status === "Running";
+      let failure = isRunning ? "The display cannot be opened. The machine may have only a console." : "The display is not ready.";
       screen.current = Object.assign(own, { scaleViewport: true, focusOnClick: true, background: "transparent" });
       own.addEventListener("connect", () => {
         failure = "The connection ended.";
