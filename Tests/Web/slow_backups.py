@@ -180,7 +180,7 @@ def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
     send("Add")
     expect(page.get_by_role("listitem").filter(has_text="No plan uses it")).to_be_visible(timeout=SLOW)
 
-    screen.open("vms/new?from=import")
+    screen.open("new-machine?from=import")
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     page.get_by_role("button", name="Upload").click()
     for network in ("VM Network", "Backup"):
