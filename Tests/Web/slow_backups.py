@@ -190,9 +190,9 @@ def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
     page.locator("footer").get_by_role("button", name="Import").click()
 
     page.get_by_role("tab", name="Placement").click()
-    page.get_by_role("button", name="Change", exact=True).click()
+    page.get_by_role("link", name="Change", exact=True).click()
     page.get_by_label("Restart elsewhere if its server fails").select_option("on")
-    send("Save")
+    page.get_by_role("button", name="Save").click()
     page.get_by_role("button", name="Start", exact=True).click()
     expect(status).to_have_text("Running", timeout=SLOW)
     expect(page.locator(".overview")).to_contain_text("Protected", timeout=SLOW)

@@ -63,7 +63,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
             ["Type", machine.requirements.domainType.toUpperCase()],
             ["Operating system", changeable("os", SYSTEMS[detail?.os])],
             ["Firmware", changeable("firmware", FIRMWARES[detail?.firmware])],
-            ["Protection", isProtecting ? protectionNote(machine) : undefined],
+            ["Protection", isProtecting ? changeable("protect", protectionNote(machine)) : undefined],
             ["Owner", machine.owner],
             ["Group", changeable("group", machine.group)],
             ["Seen outside the pool", machine.unmanagedDomains?.map(({ domain, server }) => `domain ${domain} on ${server}`).join(", ")],
