@@ -25,7 +25,7 @@ def test_the_imagined_pool_follows_the_api():
     checked("GET /v1/session", 200, large_pool.SESSION)
     checked("POST /v1/explain", 200, large_pool.EXPLANATION)
     paths = "groups pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates networks"
-    for path in [*paths.split(), "accounts/{name}/ssh-keys"]:
+    for path in [*paths.split(), "usage", "usage/machines", "backup-status", "accounts/{name}/ssh-keys"]:
         checked(f"GET /v1/{path}", 200, pool.answer(f"/v1/{path}".format(name=name)))
 
 
