@@ -1,7 +1,6 @@
 // The measured load (GET /v1/usage). The stream does not have it, so the pages ask again and again while the tab is visible.
 import { useEffect, useState } from "./preact.js";
-import { get, request } from "./api.js";
-import { now } from "./pool.js";
+import { get } from "./api.js";
 
 /** The servers measure once in this time. */
 export const MEASURING_STEP = 15000;
@@ -55,89 +54,33 @@ export async function readLoad(query, period, signal) {
   return { period, times, missing: usage.missing, values: (measure) => usage[measure]?.slice(first, end) ?? times.map(() => null) };
 }
 
-const LIST_PAUSE = 2 * MEASURING_STEP;
-/** The list asks for single machines only after the scrolling has rested for this time. */
-const REST = 400;
-
 /**
- * The used share of the virtual CPUs of the machines in a list, as the average of the last 10 minutes.
- * One answer has the machines of the answering server. Each other machine needs a request, so only the drawn rows get one.
+ * Reads the used share of the virtual CPUs of all running machines, as the average of the last 10 minutes.
+ * `version` grows when the rows must be drawn again.
+ * @param {boolean} isMeasured
  */
-export class ProcessorShares {
-  /** @type {Map<number, { share?: number, at: number }>} */ known = new Map();
-  /** @type {Set<number>} */ wanted = new Set();
-  controller = new AbortController();
-
-  /** @param {() => void} onChange */
-  constructor(onChange) {
-    this.onChange = onChange;
-  }
-
+export function useProcessorShares(isMeasured) {
+  const [permilles] = useState(() => /** @type {Map<number, number>} */ (new Map()));
+  const [version, setVersion] = useState(0);
+  const ticks = useTicks(MEASURING_STEP);
+  useEffect(() => {
+    if (!isMeasured) return undefined;
+    const controller = new AbortController();
+    // The first rows come first. After a failure, the former values stay until the next answer.
+    const timer = setTimeout(async () => {
+      const answer = await get("/usage/machines", { wholePool: true }, controller.signal).catch(() => {});
+      if (!answer) return;
+      permilles.clear();
+      for (const { id, processorsPermille } of answer.machines) permilles.set(id, processorsPermille);
+      setVersion((number) => number + 1);
+    }, 400);
+    return () => {
+      clearTimeout(timer);
+      controller.abort();
+    };
+  }, [ticks, isMeasured]);
   /** @param {API.Machine} machine */
-  of(machine) {
-    if (machine.status !== "Running") return undefined;
-    if (this.isOld(machine.id)) this.want(machine.id);
-    return this.known.get(machine.id)?.share;
-  }
-
-  /** @param {number} id */
-  isOld(id) {
-    return !(performance.now() - this.known.get(id)?.at < LIST_PAUSE / 2);
-  }
-
-  /** @param {number} id */
-  want(id) {
-    if (this.wanted.has(id)) return;
-    this.wanted.add(id);
-    // The rows that the scrolling has passed are the oldest ones.
-    if (this.wanted.size > MOST_SINGLE_SHARES) this.wanted.delete(this.wanted.values().next().value);
-    clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.read(), REST);
-  }
-
-  async read() {
-    if (this.isReading) return;
-    this.isReading = true;
-    const { signal } = this.controller;
-    if (!(performance.now() - this.lastRead < LIST_PAUSE / 2)) {
-      this.lastRead = performance.now();
-      const answer = await request("GET", "/usage/machines", { signal }).catch(() => {});
-      for (const { id, processorsPermille } of answer ? answer.machines : []) {
-        const cpus = now.machines.get(id)?.requirements.virtualCPUs;
-        if (cpus) this.known.set(id, { share: Math.min(1, processorsPermille / 1000 / cpus), at: performance.now() });
-      }
-      this.onChange();
-    }
-    while (this.wanted.size && !signal.aborted) {
-      const id = [...this.wanted].at(-1);
-      if (this.isOld(id)) this.known.set(id, { share: await readShare(now.machines.get(id), signal), at: performance.now() });
-      this.wanted.delete(id);
-      if (this.wanted.size % 10 === 0) this.onChange();
-    }
-    this.isReading = false;
-  }
-
-  stop() {
-    clearTimeout(this.timer);
-    this.controller.abort();
-  }
-}
-
-/** A longer list cannot be ordered by these shares. */
-export const MOST_SINGLE_SHARES = 60;
-
-/** @param {API.Machine | undefined} machine @param {AbortSignal} signal */
-async function readShare(machine, signal) {
-  if (machine?.status !== "Running" || now.blockedReason || !now.named("servers", machine.server)?.isReachable) return undefined;
-  const usage = await get("/usage", { vm: machine.name, server: machine.server, from: "600s", step: "60s" }, signal).catch(() => {});
-  const shares = usage ? usage.processors.filter((share) => share !== null) : [];
-  return shares.length ? shares.reduce((sum, share) => sum + share) / shares.length : undefined;
-}
-
-/** Returns the shares, and a number that grows when the rows must be drawn again. */
-export function useProcessorShares() {
-  const [changes, setChanges] = useState(0);
-  const [shares] = useState(() => new ProcessorShares(() => setChanges((number) => number + 1)));
-  useEffect(() => () => shares.stop(), []);
-  return { shares, version: changes + useTicks(LIST_PAUSE) };
+  const shareOf = ({ id, status, requirements }) =>
+    isMeasured && status === "Running" && permilles.has(id) ? Math.min(1, permilles.get(id) / 1000 / requirements.virtualCPUs) : undefined;
+  return { shareOf, version };
 }

@@ -35,10 +35,10 @@ const drawShare = (share) =>
 
 /**
  * The name, and all columns that people can choose.
- * @param {{ shareOf: (machine: API.Machine) => number | undefined, sortsByShare: boolean, isPast: boolean }} sources
+ * @param {{ shareOf: (machine: API.Machine) => number | undefined, isPast: boolean }} sources
  * @returns {MachineColumn[]}
  */
-export const machineColumns = ({ shareOf, sortsByShare, isPast }) => [
+export const machineColumns = ({ shareOf, isPast }) => [
   {
     id: "name", title: "Name", width: "minmax(90px, 1.6fr)", sort: true,
     draw: (machine, tabindex) => html`<a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>${machine.name}</a>`,
@@ -52,7 +52,7 @@ export const machineColumns = ({ shareOf, sortsByShare, isPast }) => [
         : nothing(),
   },
   { id: "server", title: "Server", width: flexible(0.8), sort: true, draw: (machine) => words(machine.server) },
-  { id: "cpu", title: "CPU use", width: "78px", sort: sortsByShare, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
+  { id: "cpu", title: "CPU use", width: "78px", sort: true, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
   { id: "cpus", title: "CPUs", width: "50px", sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
   { id: "memory", title: "Memory", width: "70px", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
   {

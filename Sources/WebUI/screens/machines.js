@@ -7,7 +7,7 @@ import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { MOST_SINGLE_SHARES, useProcessorShares } from "../base/usage.js";
+import { useProcessorShares } from "../base/usage.js";
 import { count, digits, machineStatus, needsAttention } from "../base/words.js";
 import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
@@ -153,19 +153,16 @@ export function MachinesScreen() {
   const tagged = filter.tag ? (found?.tag === filter.tag ? found.ids : NONE) : undefined;
 
   const all = view.list("machines");
-  const { shares, version } = useProcessorShares();
-  const isMeasured = session.features.includes("usage") && !view.isPast;
-  const shareOf = (/** @type {API.Machine} */ machine) => (isMeasured ? shares.of(machine) : undefined);
+  const { shareOf, version } = useProcessorShares(session.features.includes("usage") && !view.isPast);
   const matching = useMemo(() => select(all, { ...filter, tagged }), [all, location.search, tagged]);
-  const sortsByShare = matching.length <= MOST_SINGLE_SHARES;
   const shown = useMemo(
-    () => arrange(matching, order, { ...ORDERS, cpu: sortsByShare ? (machine) => shareOf(machine) ?? -1 : undefined }),
+    () => arrange(matching, order, { ...ORDERS, cpu: (machine) => shareOf(machine) ?? -1 }),
     [matching, order, order.endsWith("cpu") && version],
   );
   const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
   const canAct = mayAct(session, "user") && !view.isPast;
   const [chosenIds, chooseColumns] = useChosenColumns();
-  const offered = useMemo(() => machineColumns({ shareOf, sortsByShare, isPast: view.isPast }), [sortsByShare, view.isPast]);
+  const offered = useMemo(() => machineColumns({ shareOf, isPast: view.isPast }), [view.isPast]);
   const columns = useMemo(
     () => [...offered.filter(({ id }) => id === "name" || chosenIds.includes(id)), ...(canAct ? [actionColumn(view.blockedReason)] : [])],
     [offered, chosenIds, canAct, view.blockedReason],

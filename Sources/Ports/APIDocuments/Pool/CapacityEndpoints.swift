@@ -34,6 +34,7 @@ package enum CapacityAPI {
     package static var showMachineLoads: Endpoint<NoBody, MachineLoadsDocument> {
         Endpoint(
             .get, "/v1/usage/machines", "The recent CPU time of the virtual machines on the answering server.",
-            "The averages of the last 10 minutes. A server that plans a balance reads them from all other servers.", kind: .other)
+            "The averages of the last 10 minutes. A server that plans a balance reads them from all other servers.", kind: .other,
+            query: [APIParameter("wholePool", .flag, "true adds the machines of all other servers that answer")])
     }
 }

@@ -29,7 +29,7 @@ actor CapacityDesk {
         let missing: [String]
     }
 
-    private typealias Loads = [VirtualMachineID: Int]
+    typealias Loads = [VirtualMachineID: Int]
 
     /// The period whose average CPU time counts.
     private static let windowSeconds: Int64 = 600
@@ -91,7 +91,7 @@ actor CapacityDesk {
     }
 
     /// Asks all servers at once. Further callers wait for that round. Nil if the task is cancelled.
-    private func measure(_ state: PoolView, on here: ServerID) async -> (at: ContinuousClock.Instant, loads: Loads, missing: [String])? {
+    func measure(_ state: PoolView, on here: ServerID) async -> (at: ContinuousClock.Instant, loads: Loads, missing: [String])? {
         while isMeasuring {
             do { try await Task.sleep(for: .milliseconds(50)) } catch { return nil }
         }

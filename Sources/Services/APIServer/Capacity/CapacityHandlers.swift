@@ -45,7 +45,13 @@ struct CapacityHandlers: Handlers {
 
     func showMachineLoads(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineLoadsDocument> {
         let read = try await look(request, .stale)
-        let loads = await api.capacity.ownLoads().filter { read.document.state.storedMachine($0.key) != nil }
+        var all = await api.capacity.ownLoads()
+        if try RequestValues.isSet("wholePool", request) {
+            // All callers share one measurement, so it must not depend on what this one sees.
+            let whole = try await reads.look(.stale, seenBy: .everything) { state, _ throws(APIRefusal) in state }
+            all = await api.capacity.measure(whole.document, on: read.document.context.answeredBy)?.loads ?? [:]
+        }
+        let loads = all.filter { read.document.state.storedMachine($0.key) != nil }
         let machines = loads.sorted { $0.key < $1.key }.map { MachineLoadDocument(id: $0.key.number, processorsPermille: $0.value) }
         return Reply(MachineLoadsDocument(machines: machines), read)
     }
