@@ -4,6 +4,7 @@ import { useEffect, useState } from "./preact.js";
 import { Problem, part, request } from "./api.js";
 import { ACTIONS } from "./dangers.js";
 import { now } from "./pool.js";
+import { dismissTasks } from "./work.js";
 
 /** @param {Pick<API.Machine, "operations">} machine @param {Action} action */
 export const allows = (machine, action) => machine.operations.includes(ACTIONS[action].needs);
@@ -58,7 +59,17 @@ function set(id, state) {
  */
 export const requestOf = (machine) => requests.get(machine.id);
 /** @param {API.Machine} machine */
-export const dismiss = (machine) => set(machine.id, null);
+export function dismiss(machine) {
+  const asked = requests.get(machine.id);
+  if (asked?.problem && asked.task) dismissTasks([asked.task]);
+  set(machine.id, null);
+}
+
+/** The requests that the pool has refused or not answered. They have no task that would report their failure. */
+export const refusedRequests = () =>
+  [...requests]
+    .filter(([id, { problem, task }]) => problem && problem.type !== "warning" && !task && now.machines.has(id))
+    .map(([id, { word, problem }]) => ({ machine: now.machines.get(id), word, problem, dismiss: () => set(id, null) }));
 
 export function useRequests() {
   const [version, setVersion] = useState(0);
@@ -131,6 +142,7 @@ function settle() {
     if (task?.status === "failed") {
       set(id, {
         word: asked.word,
+        task: task.id,
         problem: new Problem({ title: `${asked.word} failed`, detail: task.cause ?? "The task failed.", remedy: task.remedy }),
       });
     } else if (asked.isWaiting) {

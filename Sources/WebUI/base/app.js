@@ -1,15 +1,20 @@
 // The entry: session, route and the screen.
 import { firstSession } from "./first.js";
+import "./drop.js";
 import "./theme.js";
 import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./preact.js";
 import { now, PoolContext } from "./pool.js";
 import { useMoment } from "./past.js";
 import { useRoute } from "./route.js";
 import { logOut, readSession, SessionContext, useSession } from "./session.js";
+import { unlessTyped } from "./typed.js";
+import { runUploads } from "./upload.js";
 import { Empty, Heading, ProblemBox } from "../components/basics.js";
 import { Question } from "../components/confirmation.js";
+import { DiscardQuestion } from "../components/dialog.js";
 import { Layout } from "../components/layout.js";
 import { Palette } from "../components/palette.js";
+import { Work } from "../components/work.js";
 import { EXTRAS, screenAt } from "../screens/all.js";
 import { LicencesScreen } from "../screens/licences.js";
 import { LoginScreen } from "../screens/login.js";
@@ -59,6 +64,8 @@ function Screens({ onLogOut }) {
   const extras = (EXTRAS.get(Screen) ?? []).filter((kind) => hasStorage || kind === "tasks");
   const { view, problem } = useMoment(Number(route.query.get("at")) || 0, extras);
   useKeys(setPalette);
+  const { name } = useSession().account;
+  useLayoutEffect(() => runUploads(name), [name]);
   const content = html`
     <${Guard} key=${route.key}>
       ${Screen ? html`
@@ -74,14 +81,16 @@ function Screens({ onLogOut }) {
       ${isFullWindow ? (
         content
       ) : html`
-        <${Layout} openPalette=${setPalette} onLogOut=${() => onLogOut().catch(setRefusal)}>
+        <${Layout} openPalette=${setPalette} onLogOut=${() => unlessTyped(() => onLogOut().catch(setRefusal))}>
           <${ProblemBox} problem=${refusal} title="You are still logged in" onDismiss=${() => setRefusal(null)} />
           <${ProblemBox} problem=${problem} />
           ${content}
         <//>
       `}
+      ${isFullWindow && html`<div class="corner"><${Work} /></div>`}
       ${palette !== null && html`<${Palette} start=${palette} onClose=${() => setPalette(null)} />`}
       <${Question} screen=${`${route.path} ${view.isPast}`} />
+      <${DiscardQuestion} />
     <//>
   `;
 }

@@ -1,6 +1,7 @@
 // What people have typed into a long form. It survives a reload of the page, and ends with the tab or the log-out.
 import { useState } from "./preact.js";
 import { useSession } from "./session.js";
+import { markAsKept } from "./typed.js";
 
 const PREFIX = "draft: ";
 
@@ -17,12 +18,14 @@ export function useDraft(name, beginning, secrets = []) {
   /** @returns {object} */
   const read = () => ({ ...beginning, ...JSON.parse(sessionStorage.getItem(place) ?? "{}") });
   const [fields, setFields] = useState(read);
-  const change = (/** @type {Partial<Fields>} */ some) =>
+  const change = (/** @type {Partial<Fields>} */ some) => {
+    if (!secrets.some((field) => field in some)) markAsKept();
     setFields((old) => {
       const next = { ...old, ...some };
       sessionStorage.setItem(place, JSON.stringify(next, (field, value) => (secrets.includes(field) ? undefined : value)));
       return next;
     });
+  };
   return [/** @type {Fields} */ (fields), change, () => sessionStorage.removeItem(place)];
 }
 

@@ -1,9 +1,18 @@
 // The URL holds the whole state of a screen, so that a link shows others the same.
 import { useEffect, useState } from "./preact.js";
+import { hasTyped, unlessTyped } from "./typed.js";
 
 /** @type {Set<() => void>} */
 const listeners = new Set();
 const changed = () => listeners.forEach((listener) => listener());
+
+const readAddress = () => location.pathname + location.search;
+/** The address of the screen. The button Back changes that of the browser before the page can object. */
+let shown = readAddress();
+/** Another value of these parts of the query replaces the forms of a screen. */
+const FORM_PARTS = ["tab", "from"];
+/** A form that opens the next screen after its success does that later than the click. So it needs no question. */
+const wouldDiscard = () => ["click", "keydown"].includes(window.event?.type) && hasTyped();
 
 /** The address bar follows a slider after it has rested for this time. Browsers are slow to change the address, and refuse to do it often. */
 const ADDRESS_DELAY = 250;
@@ -25,6 +34,7 @@ function dropDelayed() {
 function writeAddress(query, isReplacing = true) {
   dropDelayed();
   history[isReplacing ? "replaceState" : "pushState"](history.state, "", `${location.pathname}${query.size ? `?${query}` : ""}`);
+  shown = readAddress();
 }
 
 /** The present screen: `path` without /ui, as a list of its parts, and `query`. */
@@ -50,8 +60,10 @@ export function useRoute() {
 /**
  * Opens another screen. The moment in time stays the same.
  * @param {string} address @param {{ isReplacing?: boolean }} options
+ * @returns {void}
  */
 export function go(address, { isReplacing = false } = {}) {
+  if (wouldDiscard()) return unlessTyped(() => go(address, { isReplacing }));
   if (delayed) writeAddress(delayed.query);
   const target = new URL(address, location.href);
   const at = readQuery().get("at");
@@ -63,6 +75,7 @@ export function go(address, { isReplacing = false } = {}) {
   // The heading of the next screen takes the focus, so that screen readers announce it.
   if (isNewScreen) blur();
   history[isReplacing ? "replaceState" : "pushState"]({}, "", target);
+  shown = readAddress();
   changed();
   if (isNewScreen) requestAnimationFrame(() => window.scrollTo(0, 0));
 }
@@ -70,9 +83,12 @@ export function go(address, { isReplacing = false } = {}) {
 /**
  * Changes parts of the query. An empty value removes its part. `isSliding`: more changes will follow at once.
  * @param {Record<string, string>} changes @param {{ isReplacing?: boolean, isSliding?: boolean }} options
+ * @returns {void}
  */
 export function setQuery(changes, { isReplacing = true, isSliding = false } = {}) {
   const query = readQuery();
+  if (FORM_PARTS.some((name) => name in changes && changes[name] !== (query.get(name) ?? "")) && wouldDiscard())
+    return unlessTyped(() => setQuery(changes, { isReplacing, isSliding }));
   for (const [name, value] of Object.entries(changes)) value ? query.set(name, value) : query.delete(name);
   dropDelayed();
   if (isSliding) delayed = { query, timer: setTimeout(() => writeAddress(query), ADDRESS_DELAY) };
@@ -80,8 +96,11 @@ export function setQuery(changes, { isReplacing = true, isSliding = false } = {}
   changed();
 }
 
-// Links within the pages need no request. All others, and clicks with a modifier key, stay with the browser.
-document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
+/**
+ * Links within the pages need no request. All others, and clicks with a modifier key, stay with the browser.
+ * @param {On<MouseEvent>} event
+ */
+function innerLink(event) {
   /** @type {HTMLAnchorElement} */
   const link = event.target.closest?.("a[href]");
   if (!link || event.defaultPrevented || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)
@@ -89,6 +108,21 @@ document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
   if (link.getAttribute("href").startsWith("#")) return;
   if (link.target || link.origin !== location.origin || !/^\/ui(\/|$)/.test(link.pathname) || link.hasAttribute("download"))
     return;
+  return link;
+}
+
+// The question comes before the link's own listener, which may close a dialog.
+document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
+  const link = innerLink(event);
+  if (!link || !hasTyped()) return;
+  event.preventDefault();
+  event.stopPropagation();
+  unlessTyped(() => (link.isConnected ? link.click() : go(link.href)));
+}, true);
+
+document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
+  const link = innerLink(event);
+  if (!link) return;
   event.preventDefault();
   go(link.href);
 });
@@ -96,6 +130,11 @@ document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
 // The browser would restore the position before the rows are drawn.
 history.scrollRestoration = "manual";
 window.addEventListener("popstate", (event) => {
+  if (readAddress() !== shown && hasTyped()) {
+    history.pushState({}, "", shown);
+    return unlessTyped(() => history.back());
+  }
+  shown = readAddress();
   dropDelayed();
   blur();
   changed();

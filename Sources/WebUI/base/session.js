@@ -3,6 +3,7 @@ import { createContext, useContext } from "./preact.js";
 import { request } from "./api.js";
 import { forgetDrafts } from "./draft.js";
 import { connect, disconnect } from "./pool.js";
+import { forgetCopies } from "./upload-store.js";
 
 export const SessionContext = createContext(/** @type {Session} */ ({ features: [] }));
 export const useSession = () => useContext(SessionContext);
@@ -32,5 +33,6 @@ export async function logIn(credential) {
 export async function logOut() {
   await request("DELETE", "/session");
   forgetDrafts();
+  forgetCopies();
   disconnect();
 }

@@ -1,4 +1,5 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/preact.js";
+import { askWith, hasTyped, unlessTyped } from "../base/typed.js";
 import { exactSize, readSize, size } from "../base/words.js";
 import { Button, IconButton, ProblemBox } from "./basics.js";
 import { Icon } from "./icon.js";
@@ -7,7 +8,7 @@ import { Icon } from "./icon.js";
 export const focusIn = (place, selector) => /** @type {HTMLElement} */ (place.querySelector(selector))?.focus();
 
 /**
- * A window above the page. The browser keeps the focus in it, and Escape closes it.
+ * A window above the page. The browser keeps the focus in it, and Escape closes it. Only its own buttons discard typed text without a question.
  * @param {{ title: string, onClose: () => void, children: Drawing, kind?: string }} props
  */
 export function Dialog({ title, onClose, children, kind = "" }) {
@@ -24,11 +25,22 @@ export function Dialog({ title, onClose, children, kind = "" }) {
     focusIn(dialog.current, "[data-focus]");
     return () => row?.dataset.id === id && before?.focus?.({ preventScroll: true });
   }, []);
+  const leave = () => unlessTyped(onClose, dialog.current);
+  // The browser does not let a page refuse the event `cancel` twice in a row. So the key never gets that far.
+  const escape = (/** @type {KeyboardEvent} */ event) => {
+    if (event.key !== "Escape" || event.isComposing || event.defaultPrevented) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (!event.repeat) leave();
+  };
   const closeOutside = (/** @type {MouseEvent} */ event) => {
     // A press on the scroll bar has the dialog itself as its target.
     const { left, right, top, bottom } = dialog.current.getBoundingClientRect();
     const isInside = event.clientX >= left && event.clientX <= right && event.clientY >= top && event.clientY <= bottom;
-    if (event.target === dialog.current && !isInside) onClose();
+    if (event.target !== dialog.current || isInside) return;
+    // The press would take the focus from the question.
+    event.preventDefault();
+    leave();
   };
   return html`
     <dialog
@@ -39,17 +51,43 @@ export function Dialog({ title, onClose, children, kind = "" }) {
         // The window that chooses a file reports its end in the same way.
         if (event.target !== dialog.current) return;
         event.preventDefault();
-        onClose();
+        if (event.cancelable || !hasTyped(dialog.current)) leave();
       }}
+      onClose=${() => dialog.current?.isConnected && !dialog.current.open && dialog.current.showModal()}
+      onKeyDown=${escape}
       onMouseDown=${closeOutside}>
       ${kind !== "palette" && html`
         <header>
           <h2>${title}</h2>
-          <${IconButton} icon="close" label="Close" onClick=${onClose} />
+          <${IconButton} icon="close" label="Close" onClick=${leave} />
         </header>
       `}
       ${children}
     </dialog>
+  `;
+}
+
+/** The place of the question of `unlessTyped`. */
+export function DiscardQuestion() {
+  const [question, setQuestion] = useState(/** @type {{ discard: () => void }} */ (null));
+  useLayoutEffect(() => {
+    askWith((discard) => setQuestion({ discard }));
+    return () => askWith(undefined);
+  }, []);
+  if (!question) return null;
+  const stay = () => setQuestion(null);
+  const discard = () => {
+    stay();
+    question.discard();
+  };
+  return html`
+    <${Dialog} title="Discard your text?" onClose=${stay}>
+      <div class="fields"><p>You have typed text that is not saved.</p></div>
+      <footer>
+        <${Button} onClick=${discard}>Discard<//>
+        <${Button} kind="primary" data-focus onClick=${stay}>Keep editing<//>
+      </footer>
+    <//>
   `;
 }
 
@@ -225,7 +263,8 @@ export function Menu({ label, icon = "more", items, children }) {
   const move = (/** @type {KeyboardEvent} */ event) => {
     const entries = [...menu.current.querySelectorAll("[role=menuitem]")];
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (event.key === "Escape") {
+    if (event.key === "Escape" && isOpen) {
+      event.preventDefault();
       setIsOpen(false);
       menu.current.querySelector("button").focus();
       event.stopPropagation();

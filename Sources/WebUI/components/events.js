@@ -65,12 +65,13 @@ export function EventList({ query = {}, version, limit = 200 }) {
     JSON.stringify(wanted),
     version,
   );
-  if (!value) return problem ? html`<${ProblemBox} problem=${problem} />` : html`<div class="skeleton"></div>`;
+  // The events of an earlier search must not look like the answer to a refused one.
+  if (!value || problem?.status === 400) return problem ? html`<${ProblemBox} problem=${problem} />` : html`<div class="skeleton"></div>`;
   const events = value.events.filter((event) => !view.isPast || event.index <= view.index);
   if (!events.length)
     return html`
       <${Empty} icon="history" title="No events">
-        Nothing of this kind is stored.
+        ${"text" in query ? "No stored event has all these words." : "Nothing of this kind is stored."}
       <//>
     `;
   const today = new Date().toDateString();

@@ -7,6 +7,7 @@ import { count, duration } from "../base/words.js";
 import { Icon, LOGO } from "./icon.js";
 import { Menu } from "./dialog.js";
 import { TimeBar } from "./time-bar.js";
+import { Work } from "./work.js";
 
 export const SCREENS = [
   ["", "Pool", "pool"],
@@ -117,7 +118,6 @@ export function Layout({ children, openPalette, onLogOut }) {
   const view = usePool();
   const session = useSession();
   const [chosen = ""] = readRoute().path;
-  const running = [...view.tasks.values()].filter((task) => task.status === "running" || task.status === "waiting").length;
   const trouble = view.census.count((machine) => machine.status === "Error" || machine.status === "Unknown");
   return html`
     <a class="skip" href="#content">
@@ -134,10 +134,7 @@ export function Layout({ children, openPalette, onLogOut }) {
         <span>Search or run a command</span>
         <kbd>Ctrl K</kbd>
       </button>
-      <a class=${`running ${running ? "some" : ""}`} href="/ui/tasks" aria-label=${view.lacks("tasks") ? "Running tasks" : count(running, "running task")}>
-        <${Icon} name=${running ? "busy" : "tasks"} />
-        <span>${running || ""}</span>
-      </a>
+      <${Work} />
       <${Menu}
         label=${`Account ${session.account.name}`}
         icon="account"
@@ -155,7 +152,7 @@ export function Layout({ children, openPalette, onLogOut }) {
             <li key=${path}>
               <a href=${`/ui/${path}`} aria-current=${path === chosen ? "page" : undefined}>
                 <${Icon} name=${icon} />
-                <span>${word}</span>
+                <span>${path || session.account.seesWholePool ? word : "Home"}</span>
                 ${path === "alerts" && view.pool?.openAlerts > 0 && html`<i class="dot" title=${count(view.pool.openAlerts, "open alert")}></i>`}
                 ${path === "vms" && trouble > 0 && html`<i class="dot" title="Some machines need attention"></i>`}
               </a>

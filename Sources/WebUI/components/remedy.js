@@ -87,6 +87,12 @@ function linkOf({ action, target }, view) {
 }
 
 /**
+ * The screen that the button of a remedy opens, if it opens one.
+ * @param {API.Remedy | undefined} remedy @param {PoolView} view
+ */
+export const pageOfRemedy = (remedy, view) => remedy?.action && linkOf(remedy, view)?.page;
+
+/**
  * A change always asks first, because its target can be another object than that of the screen.
  * @param {{ remedy?: API.Remedy }} props
  */

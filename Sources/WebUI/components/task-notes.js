@@ -2,6 +2,7 @@
 import { html, useRef, useState } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { withRemedy } from "../base/words.js";
+import { dismissTasks } from "../base/work.js";
 import { Button, IconButton, ProblemBox, Progress } from "./basics.js";
 import { attempt } from "./confirmation.js";
 
@@ -18,7 +19,10 @@ export function TaskNotes({ tasks, begun, title, canAct }) {
   return tasks
     .filter(({ id, endedAt, status }) => followed.has(id) && !dismissed.includes(id) && (!endedAt || status === "failed" || id === newest))
     .map((task) => {
-      const dismiss = () => setDismissed([...dismissed, task.id]);
+      const dismiss = () => {
+        setDismissed([...dismissed, task.id]);
+        if (task.status === "failed") dismissTasks([task.id]);
+      };
       const cancel = () => attempt("cancel-task", [`${task.id} (${title(task)})`], () => request("DELETE", `/tasks/${part(task.id)}`));
       if (task.status === "failed") {
         const problem = { message: task.cause, remedy: task.remedy };

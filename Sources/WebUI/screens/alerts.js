@@ -10,7 +10,7 @@ import { Status } from "../components/icon.js";
 import { RemedyButton } from "../components/remedy.js";
 
 /** @type {Record<string, Look>} */
-const LOOKS = {
+export const ALERT_LOOKS = {
   critical: { word: "Critical", symbol: "error", tone: "bad" },
   warning: { word: "Warning", symbol: "error", tone: "warn" },
   over: { word: "Over", symbol: "done", tone: "quiet" },
@@ -24,7 +24,7 @@ const AlertList = ({ alerts }) => html`
   <ul class="devices alerts">
     ${alerts.map((alert) => html`
       <li key=${alert.id}>
-        <${Status} status=${LOOKS[alert.endedAt ? "over" : alert.severity]} />
+        <${Status} status=${ALERT_LOOKS[alert.endedAt ? "over" : alert.severity]} />
         <div>
           <b>${alert.message}</b>
           ${alert.remedy?.text && html`<span>${alert.remedy.text}</span>`}
@@ -44,7 +44,7 @@ const WayList = ({ ways, server }) => html`
   <ul class="devices alerts" aria-live="polite">
     ${ways.map((way) => html`
       <li key=${way.way}>
-        <${Status} status=${LOOKS[way.cause ? "failed" : "sent"]} />
+        <${Status} status=${ALERT_LOOKS[way.cause ? "failed" : "sent"]} />
         <div>
           <b>${WAYS[way.way]}</b>
           <span>${way.cause ? withRemedy(way.cause, way.remedy) : `Server ${server} has sent a test message.`}</span>
@@ -161,15 +161,19 @@ function DeliveryCard({ ways, view }) {
   `;
 }
 
+/**
+ * The alert of a server without a master changes no index. The age of the state grows then.
+ * @param {PoolView} view
+ */
+export const alertVersion = (view) => (view.master ? view.index : `old ${Math.floor((view.age ?? Date.now()) / 5000)}`);
+
 export function AlertsScreen() {
   const view = usePool();
   const maySee = useSession().account.seesWholePool;
-  // The alert of a server without a master changes no index. The age of the state grows then.
-  const version = view.master ? view.index : `old ${Math.floor((view.age ?? Date.now()) / 5000)}`;
   const { value, problem } = useReading(
     async (signal) => (maySee ? get("/alerts", { consistency: "stale", all: "true" }, signal) : undefined),
     "alerts",
-    version,
+    alertVersion(view),
   );
   const open = value?.alerts.filter((alert) => !alert.endedAt) ?? [];
   const ended = value?.alerts.filter((alert) => alert.endedAt) ?? [];

@@ -27,9 +27,22 @@ const KINDS = [
 function Events({ view }) {
   const { query } = readRoute();
   const [object, principal] = [query.get("object") ?? "", query.get("by") ?? ""];
-  const wanted = { ...(object && { object }), ...(principal && { principal: `operator/${principal.trim()}` }) };
+  const text = query.get("text") ?? "";
+  const wanted = {
+    ...(object && { object }),
+    ...(principal && { principal: `operator/${principal.trim()}` }),
+    ...(text.trim() && { text: text.trim() }),
+  };
   return html`
     <div class="filters">
+      <input
+        type="search"
+        class="words-field"
+        aria-label="Search the events"
+        placeholder="Search the events"
+        value=${text}
+        onInput=${(event) => setQuery({ text: event.target.value }, { isSliding: true })}
+      />
       <select aria-label="Kind" onChange=${(event) => setQuery({ object: event.target.value })}>
         ${KINDS.map(([value, word]) => html`
           <option key=${value} value=${value} selected=${value === object}>

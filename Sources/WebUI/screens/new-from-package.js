@@ -4,12 +4,13 @@ import { Problem, part, request } from "../base/api.js";
 import { arrival, now } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
-import { upload } from "../base/upload.js";
+import { beginUpload } from "../base/upload.js";
 import { count, size, withRemedy } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox, useReading } from "../components/basics.js";
+import { Uploads } from "../components/work.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
-import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
+import { FileChoice, PACKAGE_FILES, joined, plainName } from "../components/file-choice.js";
 import { keepNotes } from "../components/guest-fields.js";
 import { FIRMWARES, HardwareFields, SYSTEMS, hardwareWish } from "../components/hardware-fields.js";
 import { Notes, networkOption, usable, useNetworks } from "../components/network-parts.js";
@@ -19,22 +20,23 @@ import { Notes, networkOption, usable, useNetworks } from "../components/network
 /** @param {{ view: PoolView }} props */
 function Upload({ view }) {
   const [files, setFiles] = useState(/** @type {File[]} */ ([]));
-  const [share, setShare] = useState(/** @type {number} */ (null));
+  const [isBusy, setIsBusy] = useState(false);
   const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   // A disk image names its machine by the part before the dot. The rest avoids the names that other accounts have taken.
   const name = () => `${plainName(files[0].name).replace(/^[._-]+/, "").slice(0, 80) || "import"}.${crypto.randomUUID().slice(0, 8)}`;
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     setProblem(null);
-    setShare(0);
+    setIsBusy(true);
     try {
-      const volume = await upload(joined(files), { name: name(), kind: "package" }, setShare).then(arrival);
-      // Somebody who has left meanwhile finds the file in the storage.
+      const { volume } = await beginUpload(joined(files), { name: name(), kind: "package" });
+      await arrival(volume);
+      // Somebody who has left meanwhile finds the upload in the drawer.
       if (readRoute().query.get("from") === "import") setQuery({ package: volume.name });
     } catch (error) {
       setProblem(error);
     }
-    setShare(null);
+    setIsBusy(false);
   };
   return html`
     <form onSubmit=${submit}>
@@ -42,12 +44,11 @@ function Upload({ view }) {
         <div class="fields">
           <p>Import a machine from VMware, XenServer or Oracle VM. After the upload, you see the machine before the pool creates it.</p>
           <${FileChoice} files=${files} kinds=${PACKAGE_FILES} isMultiple onChoice=${setFiles} />
-          <${UploadProgress} share=${share} />
         </div>
         <${ProblemBox} problem=${problem} isAnswer onDismiss=${() => setProblem(null)} />
         <footer>
           <a class="button" href="/ui/vms">Cancel</a>
-          <button type="submit" class="button primary" disabled=${!files.length || share !== null || Boolean(view.blockedReason)}>
+          <button type="submit" class="button primary" disabled=${!files.length || isBusy || Boolean(view.blockedReason)}>
             Upload
           </button>
         </footer>
@@ -249,7 +250,7 @@ export function ImportForm({ view }) {
   const task = [...view.tasks.values()].find(({ target, status }) => target === name && status === "failed");
   return html`
     <${Card} title=${name}>
-      ${file?.status === "making" ? html`<p role="status">The pool is reading the file.</p>` : html`
+      ${file?.status === "making" ? html`<${Uploads} volume=${name}><p role="status">The pool is reading the file.</p><//>` : html`
         <p role="alert">${file?.cause ?? (task ? withRemedy(task.cause, task.remedy) : "The file is no longer in the pool.")}</p>
         <footer>${file ? discard : html`<${Button} onClick=${leave}>Choose another file<//>`}</footer>
       `}

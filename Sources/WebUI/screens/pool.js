@@ -3,54 +3,16 @@ import { html, useEffect, useState } from "../base/preact.js";
 import { part } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, machineReason, machineStatus, percent, serverStatus, size, withRemedy } from "../base/words.js";
-import { Card, Empty, Heading } from "../components/basics.js";
+import { count, digits, percent, serverStatus, size } from "../base/words.js";
+import { Concerns, useConcerns } from "../components/attention.js";
+import { Card, Empty, Heading, ProblemBox } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MemoryBar } from "../components/picture.js";
 import { SliderButton } from "../components/time-bar.js";
 import { useRoom } from "./capacity.js";
-
-/**
- * Everything that somebody should look at, the worst first.
- * @param {PoolView} view
- */
-function troubles(view) {
-  /** @type {Array<{ status: Look, title: string, href: string, text: string }>} */
-  const found = [];
-  /** @param {Look} status @param {string} title @param {string} href @param {string} text */
-  const add = (status, title, href, text) => found.push({ status, title, href, text });
-  if (view.pool?.openAlerts && !view.isPast)
-    add({ tone: "warn", symbol: "bell", word: "Alerts" }, "Pool", "/ui/alerts", `The pool has ${count(view.pool.openAlerts, "open alert")}.`);
-  for (const text of view.pool?.blockedReasons ?? [])
-    add({ tone: "warn", symbol: "error", word: "Pool" }, "Pool", "/ui/settings", text);
-  for (const server of view.list("servers")) {
-    if (server.status !== "active" && server.status !== "maintenance") {
-      add(
-        serverStatus(server.status),
-        server.name,
-        `/ui/servers/${part(server.name)}`,
-        withRemedy(server.blockedReason, server.remedy) || `${count(view.countMachinesOn(server.name), "machine")} on this server.`,
-      );
-    }
-  }
-  for (const machine of view.troubledMachines()) {
-    const { sentence, remedy } = machineReason(machine);
-    add(machineStatus(machine), machine.name, `/ui/vms/${part(machine.name)}`, withRemedy(sentence, remedy));
-  }
-  for (const rule of view.list("rules")) {
-    for (const breach of rule.broken) {
-      add(
-        { tone: "warn", symbol: "error", word: "Rule broken" },
-        rule.name,
-        "/ui/servers?tab=rules",
-        `${breach.machines.join(", ")} on ${breach.server}`,
-      );
-    }
-  }
-  return found;
-}
+import { OwnMachinesScreen } from "./own-machines.js";
 
 /** @param {{ value: string, word: string, share?: number, href: string }} props */
 const Figure = ({ value, word, share, href }) => html`
@@ -68,7 +30,9 @@ const Figure = ({ value, word, share, href }) => html`
 /** The first servers are drawn at once, and all others after the first picture. */
 const FIRST_SERVERS = 16;
 
-export function PoolScreen() {
+export const PoolScreen = () => html`<${useSession().account.seesWholePool ? WholePool : OwnMachinesScreen} />`;
+
+function WholePool() {
   const [most, setMost] = useState(FIRST_SERVERS);
   useEffect(() => {
     const timer = setTimeout(() => setMost(Infinity), 50);
@@ -77,12 +41,12 @@ export function PoolScreen() {
   const view = usePool();
   const session = useSession();
   const { value: room } = useRoom(view);
+  const { concerns, note, problem } = useConcerns(view);
   if (!view.pool)
     return html`
       <${Heading} title="Pool" />
       <div class="skeleton"></div>
     `;
-  const found = view.once("troubles", () => troubles(view));
   const { capacity, free } = view.pool;
   const servers = view.list("servers");
   const running = view.census.count((machine) => machine.status === "Running");
@@ -92,15 +56,9 @@ export function PoolScreen() {
   const sum = (field) => view.list("repositories").reduce((total, repository) => total + repository[field], 0);
   const diskSpace = { capacity: sum("capacityMiB"), free: sum("freeMiB") };
   return html`
-    <${Heading}
-      title="Pool"
-      note=${
-        found.length
-          ? `${count(found.length, "thing")} ${found.length === 1 ? "needs" : "need"} attention`
-          : "Everything is fine"
-      }>
+    <${Heading} title="Pool" note=${note}>
       <${SliderButton} />
-      ${!view.isPast && session.account?.seesWholePool && html`<a class="button" href="/ui/rehearsal">Rehearse a fault</a>`}
+      ${!view.isPast && html`<a class="button" href="/ui/rehearsal">Rehearse a fault</a>`}
       ${mayAct(session, "user") && !view.isPast && html`
         <a class="button primary" href="/ui/vms/new">
           <${Icon} name="plus" size=${16} />
@@ -108,27 +66,8 @@ export function PoolScreen() {
         </a>
       `}
     <//>
-    ${found.length > 0 && html`
-      <${Card} title="Needs attention" kind="attention">
-        <ul class="troubles">
-          ${found.slice(0, 6).map((trouble) => html`
-            <li key=${trouble.href + trouble.text}>
-              <a href=${trouble.href}>
-                <${Status} status=${trouble.status} />
-                <b>${trouble.title}</b>
-                <span>${trouble.text}</span>
-                <${Icon} name="right" />
-              </a>
-            </li>
-          `)}
-        </ul>
-        ${found.length > 6 && html`
-          <a class="more" href="/ui/vms?status=attention">
-            Show all ${digits(found.length)}
-          </a>
-        `}
-      <//>
-    `}
+    <${ProblemBox} problem=${problem} title="The alerts cannot be read" />
+    <${Concerns} concerns=${concerns} view=${view} />
     <div class="figures">
       <${Figure} value=${digits(running)} word=${`of ${count(view.machines.size, "machine")} running`} href="/ui/vms" />
       <${Figure}

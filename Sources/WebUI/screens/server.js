@@ -21,7 +21,7 @@ import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 
 /** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
-function DeadDialog({ server, view, onClose }) {
+export function DeadDialog({ server, view, onClose }) {
   const [name, setName] = useState("");
   const machines = view.machinesOn(server.name);
   return html`

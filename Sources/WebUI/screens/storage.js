@@ -1,22 +1,23 @@
 // Repositories, disks, ISO files and templates.
-import { html, useState } from "../base/preact.js";
+import { html, useRef, useState } from "../base/preact.js";
 import { Problem, get, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { upload } from "../base/upload.js";
+import { beginUpload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
-import { FileChoice, PACKAGE_FILES, UploadProgress, joined, plainName } from "../components/file-choice.js";
+import { FileChoice, PACKAGE_FILES, joined, plainName } from "../components/file-choice.js";
 import { Icon, Status } from "../components/icon.js";
 import { Notes } from "../components/network-parts.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
 import { LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
+import { Uploads } from "../components/work.js";
 import { TemplateImportDialog } from "./new-from-package.js";
 
 const UPLOADS = {
@@ -26,21 +27,26 @@ const UPLOADS = {
 
 /** @param {{ kind: "iso" | "package", mayFetch: boolean, onClose: () => void }} props */
 function UploadDialog({ kind, mayFetch, onClose }) {
-  const [share, setShare] = useState(/** @type {number} */ (null));
+  /** @type {Ref<AbortController>} It exists while the pool creates the volume. A click on Cancel in that time cancels the upload. */
+  const beginning = useRef();
+  const close = () => {
+    beginning.current?.abort();
+    onClose();
+  };
   const [name, setName] = useState("");
   const [files, setFiles] = useState(/** @type {File[]} */ ([]));
   return html`
     <${FormDialog}
       title=${UPLOADS[kind][0]}
       action="Upload"
-      onClose=${onClose}
+      onClose=${close}
       onSubmit=${async (form) => {
         /** @type {API.CreateVolume} */
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
         if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
         if (!files.length) throw new Problem({ title: "No file is chosen", detail: "Choose a file first." });
-        setShare(0);
-        return upload(joined(files), fields, setShare).finally(() => setShare(null));
+        beginning.current = new AbortController();
+        return beginUpload(joined(files), fields, beginning.current.signal).finally(() => (beginning.current = undefined));
       }}>
       <${FileChoice}
         files=${files}
@@ -48,7 +54,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
         isMultiple=${kind === "package"}
         onChoice=${(/** @type {File[]} */ chosen) => {
           setFiles(chosen);
-          setName(plainName(chosen[0]?.name ?? ""));
+          if (!name || name === plainName(files[0]?.name ?? "")) setName(plainName(chosen[0].name));
         }}
       />
       ${mayFetch && html`
@@ -62,7 +68,6 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       `}
       <${Field} label="Name" name="name" value=${name} onInput=${(event) => setName(event.target.value)} required />
       ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
-      <${UploadProgress} share=${share} />
     <//>
   `;
 }
@@ -476,6 +481,7 @@ export function StorageScreen() {
   return html`
     <${Heading} title="Storage" note=${view.isComplete && count(view.volumes.size, "file")} />
     <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
+    <${Uploads} />
     <${Tabs}
       label="Storage"
       tabs=${{

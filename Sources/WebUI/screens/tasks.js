@@ -46,7 +46,7 @@ const TABS = { disk: "disks", iso: "images", package: "templates" };
  * The page with the object of a task. Nothing if the object does not exist any more.
  * @param {API.Task} task @param {PoolView} view
  */
-function pageOf(task, view) {
+export function pageOf(task, view) {
   if (task.kind === "reboot-pool" || task.kind === "balance") return "/ui/servers";
   if (SERVER_TASKS.has(task.kind)) return view.named("servers", task.target) && `/ui/servers/${part(task.target)}`;
   if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
@@ -58,6 +58,12 @@ function pageOf(task, view) {
   return view.named("machines", task.target) && `/ui/vms/${part(task.target)}`;
 }
 
+/** @param {API.Task} task */
+export const isCancellable = (task) => task.status === "waiting" || (isOpen(task) && CANCELLABLE.has(task.kind));
+/** @param {API.Task} task */
+export const cancelTask = (task) =>
+  attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+
 export function TasksScreen() {
   const view = usePool();
   const session = useSession();
@@ -66,8 +72,6 @@ export function TasksScreen() {
     [...view.tasks.values()].sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.id - a.id),
   );
   const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
-  const cancel = (/** @type {API.Task} */ task) =>
-    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
   /** @type {Column<API.Task>[]} */
   const columns = [
     {
@@ -115,11 +119,8 @@ export function TasksScreen() {
       title: html`<span class="hidden">Action</span>`,
       kind: "action",
       draw: (task) =>
-        mayAct(session, "user") &&
-        !view.blockedReason &&
-        isOpen(task) &&
-        (task.status === "waiting" || CANCELLABLE.has(task.kind)) ? html`
-          <${Button} kind="small ghost" onClick=${() => cancel(task)}>
+        mayAct(session, "user") && !view.blockedReason && isCancellable(task) ? html`
+          <${Button} kind="small ghost" onClick=${() => cancelTask(task)}>
             Cancel
           <//>
         ` : (

@@ -1,0 +1,86 @@
+// The first screen of an account that sees only a part of the pool: its machines, and the limits of its groups.
+import { html } from "../base/preact.js";
+import { mainAction, useRequests } from "../base/actions.js";
+import { get, part } from "../base/api.js";
+import { ACTIONS } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, digits, size } from "../base/words.js";
+import { Concerns, useConcerns } from "../components/attention.js";
+import { Button, Card, Empty, Heading, ProblemBox, useReading } from "../components/basics.js";
+import { Icon } from "../components/icon.js";
+import { MachineStatus, attemptOn } from "../components/machine-parts.js";
+
+const MOST_MACHINES = 25;
+
+/** @param {{ word: string, used: number, limit?: number, write: (amount: number) => string }} props */
+const Limit = ({ word, used, limit, write }) => html`
+  <div class=${limit && used >= limit ? "reached" : ""}>
+    <dt>${word}</dt>
+    <dd>
+      <b>${write(used)}</b>${limit ? ` of ${write(limit)}` : ", no limit"}${limit && used >= limit ? ", used up" : ""}
+      ${limit > 0 && html`<div class="share" aria-hidden="true"><div style=${{ width: `${Math.min(100, (100 * used) / limit)}%` }}></div></div>`}
+    </dd>
+  </div>
+`;
+
+/** @param {{ view: PoolView }} props */
+function Quotas({ view }) {
+  const at = view.isPast ? { at: view.index } : {};
+  const { value, problem } = useReading((signal) => get("/groups", { consistency: "stale", ...at }, signal), at.at, view.index);
+  if (!value) return html`<${ProblemBox} problem=${problem} />`;
+  if (!value.groups.length) return html`<${Card} title="Quota"><p class="note">You are in no group, so no quota limits you.</p><//>`;
+  return value.groups.map((group) => html`
+    <${Card} key=${group.name} title=${`Quota of ${group.name}`}>
+      <dl class="quota">
+        <${Limit} word="Memory of running machines" used=${group.usedMemoryMiB} limit=${group.memoryLimitMiB} write=${size} />
+        <${Limit} word="Virtual CPUs of running machines" used=${group.usedVirtualCPUs} limit=${group.virtualCPULimit} write=${digits} />
+        <${Limit} word="Disks" used=${group.usedDiskMiB ?? 0} limit=${group.diskLimitMiB} write=${size} />
+      </dl>
+    <//>
+  `);
+}
+
+/** @param {{ machine: API.Machine, canAct: boolean }} props */
+function OwnMachine({ machine, canAct }) {
+  const { name, requirements, addresses } = machine;
+  const action = canAct && mainAction(machine);
+  const facts = [size(requirements.memoryMiB), count(requirements.virtualCPUs, "CPU"), addresses?.[0]];
+  return html`
+    <li>
+      <div>
+        <b><a href=${`/ui/vms/${part(name)}`}>${name}</a></b>
+        <span>${facts.filter(Boolean).join(" · ")}</span>
+      </div>
+      <span><${MachineStatus} machine=${machine} /></span>
+      ${action && html`
+        <${Button} kind="small" aria-label=${`${ACTIONS[action].word} ${name}`} onClick=${() => attemptOn(machine, action)}>
+          ${ACTIONS[action].word}
+        <//>
+      `}
+    </li>
+  `;
+}
+
+export function OwnMachinesScreen() {
+  const view = usePool();
+  useRequests();
+  const canAct = mayAct(useSession(), "user") && !view.blockedReason;
+  const { concerns, note } = useConcerns(view);
+  const machines = view.list("machines");
+  return html`
+    <${Heading} title="Your machines" note=${note}>
+      ${canAct && html`<a class="button primary" href="/ui/vms/new"><${Icon} name="plus" size=${16} />New machine</a>`}
+    <//>
+    <${Concerns} concerns=${concerns} view=${view} />
+    <div class="columns wide-first">
+      <${Card} title=${count(machines.length, "machine")} actions=${html`<a class="more" href="/ui/vms">Show all</a>`}>
+        <ul class="devices own-machines">
+          ${machines.slice(0, MOST_MACHINES).map((machine) => html`<${OwnMachine} key=${machine.id} machine=${machine} canAct=${canAct} />`)}
+        </ul>
+        ${!machines.length && html`<${Empty} icon="machines" title="No machines yet">Your machines and those of your groups appear here.<//>`}
+      <//>
+      <div><${Quotas} view=${view} /></div>
+    </div>
+  `;
+}
