@@ -31,12 +31,12 @@ window.addEventListener("storage", ({ key }) => key === place() && now.changed()
 
 export const runningTasks = () => now.once("running tasks", () => [...now.tasks.values()].filter((task) => !task.endedAt));
 
-/** These tasks migrate machines, each with a task of its own. */
+/** For these tasks, the master migrates machines, each with a task of its own. */
 const MIGRATING = ["evacuate", "return", "shut-down-server", "reboot-pool", "balance"];
 
 /** @param {API.Task} task @param {API.Task} whole */
 const isPartOf = (task, whole) =>
-  task.kind === "migrate" && task.id >= whole.id && task.endedAt <= whole.endedAt && task.principal === whole.principal;
+  task.kind === "migrate" && task.id >= whole.id && task.endedAt <= whole.endedAt && task.principal.startsWith("master ");
 
 /** The failures that nobody has dismissed or repeated with success, the newest first. Repeated failures of the same work count once. */
 export const failedTasks = () =>

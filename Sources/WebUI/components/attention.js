@@ -19,6 +19,8 @@ import { dismissAll, openDrawer, useFailures } from "./work.js";
 const MOST_CARDS = 3;
 const MOST_NAMES = 8;
 const MINUTE = 60_000;
+/** The pool needs some seconds to see a cause. */
+const DISTANCES = [MINUTE, 10_000, 1];
 
 /**
  * @typedef {object} Concern
@@ -122,12 +124,13 @@ function gather(view, alerts, failures, seesAll) {
 
   const troubledNames = new Set(failures.length ? troubled.map(({ name }) => name) : []);
   const open = failures.filter(({ task }) => !task || !(cards.has(`reboot/${task.id}`) || troubledNames.has(task.target)));
-  for (const { key, title, text, remedy, page, task, dismiss } of open.slice(0, MOST_CARDS)) {
+  for (const { key, title, text, remedy, page, task, dismiss, isUnknown } of open.slice(0, MOST_CARDS)) {
     // The failure explains why the server is not empty.
     const stuck = task?.kind === "evacuate" && [...cards.values()].find(({ server }) => server?.name === task.target && server.isReachable);
     if (stuck) cards.delete(stuck.key);
     const actions = html`<${Button} kind="small" onClick=${dismiss}>Dismiss<//>`;
-    add({ key, look: FAILED, title, texts: [text], remedy, page, since: task?.startedAt, server: stuck?.server, actions });
+    const look = isUnknown ? { ...ALERT_LOOKS.warning, word: "Not confirmed" } : FAILED;
+    add({ key, look, title, texts: [text], remedy, page, since: task?.startedAt, server: stuck?.server, actions });
   }
   const rest = open.slice(MOST_CARDS);
   if (rest.length) {
@@ -170,13 +173,15 @@ export function useConcerns(view) {
 }
 
 /**
- * A young pool has no moment that is one minute older. The link then leads to the last moment before.
+ * A young pool has no moment that is one minute older. The link then leads to a later one.
  * @param {{ since: string }} props
  */
 function Before({ since }) {
   const { value } = useReading(async () => {
-    const index = await indexAt(Date.parse(since) - MINUTE);
-    return index ? { index, word: "one minute" } : { index: await indexAt(Date.parse(since) - 1), word: "just" };
+    for (const distance of DISTANCES) {
+      const index = await indexAt(Date.parse(since) - distance);
+      if (index) return { index, word: distance === MINUTE ? "one minute" : "just" };
+    }
   }, since);
   return value?.index && html`<a class="before" href=${`/ui/?at=${value.index}`}>The pool ${value.word} before</a>`;
 }

@@ -81,7 +81,7 @@ export function DiscardQuestion() {
     question.discard();
   };
   return html`
-    <${Dialog} title="Discard your text?" onClose=${stay}>
+    <${Dialog} title="Discard your text?" kind="question" onClose=${stay}>
       <div class="fields"><p>You have typed text that is not saved.</p></div>
       <footer>
         <${Button} onClick=${discard}>Discard<//>

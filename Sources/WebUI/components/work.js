@@ -19,6 +19,7 @@ const MOST_ROWS = 20;
  * @typedef {object} Failure
  * @property {string} key
  * @property {string} title
+ * @property {boolean} [isUnknown] the pool may have done the work
  * @property {string} [text]
  * @property {API.Remedy} [remedy]
  * @property {string} [page] the screen of its object
@@ -39,15 +40,15 @@ export function useFailures() {
   useRequests();
   return [
     ...[...uploads.values()].filter(({ state }) => state === "failed").map((upload) => ({
-      key: `upload ${upload.record.task}`, title: `Upload ${upload.record.volume} failed`, text: upload.problem.message,
+      key: `upload ${upload.record.task}`, title: `Upload ${upload.record.volume}`, text: upload.problem.message,
       remedy: upload.problem.remedy, dismiss: () => upload.forget(),
     })),
     ...refusedRequests().map(({ machine, word, problem, dismiss }) => ({
-      key: `request ${machine.id}`, title: `${word} ${machine.name} ${problem.type === "outcome-unknown" ? "is not confirmed" : "failed"}`,
+      key: `request ${machine.id}`, title: `${word} ${machine.name}`, isUnknown: problem.type === "outcome-unknown",
       text: problem.message, remedy: problem.remedy, page: `/ui/vms/${part(machine.name)}`, dismiss,
     })),
     ...failedTasks().map((task) => ({
-      key: `task ${task.id}`, title: `${titleOf(task)} failed`, text: task.cause, remedy: task.remedy, page: pageOf(task, now), task,
+      key: `task ${task.id}`, title: titleOf(task), text: task.cause, remedy: task.remedy, page: pageOf(task, now), task,
       dismiss: () => dismissTasks([task.id]),
     })),
   ];

@@ -1,0 +1,119 @@
+"""The first screen says what to do, and the history can be searched."""
+import json
+import re
+
+from playwright.sync_api import expect
+
+from conftest import PASSWORD, Screen
+from test_groups import log_in_by_hand
+from test_screens import findings
+
+IS_CUT_OFF = "(card) => [card, ...card.querySelectorAll('p, h3')].some((part) => part.scrollWidth > part.clientWidth + 1)"
+
+
+def shown(pool, *arguments):
+    return json.loads(pool.run(*arguments, "-o", "json"))
+
+
+def other_server(pool):
+    """The browser needs the first server, and the loss of the master would begin the hold times again."""
+    return next(name for name in pool.servers if name != pool.first and not shown(pool, "server", "show", name)["isMaster"])
+
+
+def start_on(pool, server, name):
+    pool.run("vm", "create", name, "--memory", "64M", "--start")
+    if shown(pool, "vm", "show", name)["server"] != server:
+        pool.run("vm", "migrate", name, "--to", server)
+
+
+def test_a_lost_server_is_one_card(tab, pool, halted):
+    server = other_server(pool)
+    start_on(pool, server, "stranded")
+    screen = tab(bypass_csp=True, viewport={"width": 390, "height": 800})
+    page = screen.open()
+
+    halted(server)
+
+    card = page.locator(".concern", has_text=server)
+    before = card.get_by_role("link", name=re.compile("^The pool .* before"))
+    expect(before).to_be_visible(timeout=60_000)
+    expect(card).to_have_count(1)
+    expect(page.locator(".concern", has_text="stranded")).to_have_attribute("data-subject", re.compile("^server/"))
+    assert not card.evaluate(IS_CUT_OFF)
+    assert not findings(page)
+    card.get_by_role("button", name=re.compile("Fence|Declare dead")).click()
+    expect(page.get_by_role("dialog")).to_contain_text(server)
+    page.keyboard.press("Escape")
+    before.click()
+    page.wait_for_selector(".connection.past")
+    expect(page.get_by_role("heading", name="Pool", exact=True)).to_be_visible()
+    pool.run("vm", "stop", "stranded", "--force", "--no-wait")
+    screen.check(isProvoked=True)
+
+
+def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool):
+    server = other_server(pool)
+    start_on(pool, server, "clinging")
+    screen = tab()
+    page = screen.open()
+    card = page.locator(".concern", has_text=server)
+
+    def fail():
+        for _ in range(20):
+            pool.control(server, {"inject": {"_0": "send", "_1": {"fails": {"cause": "no route"}}}})
+        pool.run("server", "maintenance", "on", server, "--evacuate", isChecked=False)
+        pool.control(server, {"release": {}})
+
+    try:
+        fail()
+        expect(card).to_have_attribute("data-subject", re.compile("^task "))
+        expect(page.locator(".concern", has_text="Migrate clinging")).to_have_count(0)
+        card.get_by_role("button", name="Dismiss").click()
+        page.reload()
+        # The server is still not empty.
+        expect(card).to_have_attribute("data-subject", re.compile("^server/"))
+
+        fail()
+        pool.run("server", "maintenance", "off", server)
+        expect(card).to_have_attribute("data-subject", re.compile("^task "))
+        expect(page.locator(".heading .note")).to_contain_text("attention")
+        pool.run("server", "maintenance", "on", server, "--evacuate")
+        expect(card).to_have_count(0)
+    finally:
+        pool.run("server", "maintenance", "off", server, "--return", isChecked=False)
+    pool.run("vm", "stop", "clinging", "--force")
+    screen.check()
+
+
+def test_a_user_lands_on_his_machines_and_his_quota(browser, pool):
+    pool.run("group", "create", "studio", "--memory", "1G")
+    pool.run("vm", "create", "studio01", "--memory", "256M", "--group", "studio")
+    pool.run("account", "create", "painter", "--role", "user", "--group", "studio", "--password", text=PASSWORD)
+    context = browser.new_context(ignore_https_errors=True, bypass_csp=True)
+    screen = Screen(context, pool.address)
+    page = screen.open()
+
+    log_in_by_hand(page, "painter", PASSWORD)
+    page.get_by_role("button", name="Start studio01").click()
+
+    expect(page.locator(".quota")).to_contain_text("256 MiB of 1 GiB")
+    expect(page.locator(".own-machines li")).to_have_count(1)
+    assert not findings(page)
+    screen.check()
+    context.close()
+    pool.run("vm", "stop", "studio01", "--force")
+
+
+def test_the_history_is_searched_by_the_server(tab, pool):
+    pool.run("group", "create", "haystack", "--reason", "a Needle in here")
+    screen = tab()
+    page = screen.open("history")
+
+    page.get_by_label("Search the events").fill("needle HAYSTACK")
+
+    expect(page.locator(".events li")).to_have_count(1)
+    expect(page).to_have_url(re.compile(r"text=needle\+HAYSTACK"))
+    page.reload()
+    expect(page.get_by_label("Search the events")).to_have_value("needle HAYSTACK")
+    expect(page.locator(".events li")).to_contain_text(["haystack"])
+    screen.check()
