@@ -1,4 +1,4 @@
-// The uploads of this tab. Each sends its file in pieces (tus 1.0), and goes on after a lost connection, a change of the screen or a reload.
+// The uploads of this tab. Each sends its file in pieces (tus 1.0), and goes on after a lost connection, a click on a link or a reload.
 import { Problem, part, request } from "./api.js";
 import { now } from "./pool.js";
 import { forgetRecord, keyOf, readCopy, readRecords, saveCopy, saveRecord } from "./upload-store.js";
@@ -29,7 +29,7 @@ const chain = async (digest, file, start) =>
 
 /** @param {Blob} file */
 const nameOf = (file) => (file instanceof File ? file.name : "");
-const cancelled = () => new Problem({ type: "cancelled", title: "The upload was cancelled", detail: "The pool keeps nothing of the file." });
+const cancelled = () => new Problem({ type: "cancelled", title: "The upload was cancelled", detail: "The pool keeps nothing." });
 
 export class Upload {
   /** @type {"sending" | "comparing" | "needs-file" | "cancelling" | "sent" | "failed"} */
@@ -281,7 +281,8 @@ export function runUploads(name) {
   return () => {
     unsubscribe();
     account = undefined;
-    for (const known of uploads.values()) known.stop(new Problem({ title: "The session has ended", detail: "Log in to continue the upload." }));
+    const problem = new Problem({ title: "The session has ended", detail: "Log in to continue the upload." });
+    for (const known of uploads.values()) known.stop(problem);
   };
 }
 

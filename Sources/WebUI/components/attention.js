@@ -56,7 +56,8 @@ const FAILED = { word: "Failed", symbol: "error", tone: "bad" };
 
 /** @param {API.Alert} alert @returns {Concern} */
 function ofAlert({ subject, severity, message, remedy, since }) {
-  const [title, page] = SUBJECTS[subject.split("/")[0]] ?? (subject.startsWith("backup") ? ["Backups", "/ui/backups"] : ["Pool", "/ui/alerts"]);
+  const usual = subject.startsWith("backup") ? ["Backups", "/ui/backups"] : ["Pool", "/ui/alerts"];
+  const [title, page] = SUBJECTS[subject.split("/")[0]] ?? usual;
   return { key: subject, look: ALERT_LOOKS[severity], title, texts: [message], remedy, page, since };
 }
 

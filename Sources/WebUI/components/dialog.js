@@ -8,7 +8,7 @@ import { Icon } from "./icon.js";
 export const focusIn = (place, selector) => /** @type {HTMLElement} */ (place.querySelector(selector))?.focus();
 
 /**
- * A window above the page. The browser keeps the focus in it, and Escape closes it. Only its own buttons discard typed text without a question.
+ * A window above the page. The browser keeps the focus in it, and Escape closes it. It asks before it discards typed text.
  * @param {{ title: string, onClose: () => void, children: Drawing, kind?: string }} props
  */
 export function Dialog({ title, onClose, children, kind = "" }) {

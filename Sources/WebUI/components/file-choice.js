@@ -30,10 +30,11 @@ export const inOrder = (files) => [...files].sort((a, b) => isDescriptor(b) - is
 /** @param {{ files: File[], kinds: string, isMultiple: boolean, onChoice: (files: File[]) => void }} props */
 export function FileChoice({ files, kinds, isMultiple, onChoice }) {
   const amount = size(Math.ceil(files.reduce((sum, file) => sum + file.size, 0) / 1048576));
+  const prompt = isMultiple ? "Choose files, or drop them here" : "Choose a file, or drop it here";
   return html`
     <label class="drop">
       <${Icon} name="upload" size=${28} />
-      <b>${files.length ? `${nameOf(files)}, ${amount}` : isMultiple ? "Choose files, or drop them here" : "Choose a file, or drop it here"}</b>
+      <b>${files.length ? `${nameOf(files)}, ${amount}` : prompt}</b>
       <span>${kinds}</span>
       <input
         type="file"

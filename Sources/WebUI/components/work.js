@@ -106,6 +106,8 @@ function UploadRow({ upload }) {
   `;
 }
 
+/** @param {import("../base/upload.js").Upload} upload */
+const drawUpload = (upload) => html`<${UploadRow} key=${upload.record.task} upload=${upload} />`;
 const openUploads = () => [...uploads.values()].filter(({ state }) => state !== "failed");
 const unfinishedUploads = () => openUploads().filter(({ state }) => state !== "sent");
 
@@ -117,7 +119,7 @@ export function Uploads({ volume, children }) {
   useWork();
   const shown = unfinishedUploads().filter(({ record }) => !volume || record.volume === volume);
   if (!shown.length) return children ?? null;
-  return html`<ul class="work-list inline">${shown.map((upload) => html`<${UploadRow} key=${upload.record.task} upload=${upload} />`)}</ul>`;
+  return html`<ul class="work-list inline">${shown.map(drawUpload)}</ul>`;
 }
 
 /** @param {{ task: API.Task, canAct: boolean }} props */
@@ -180,7 +182,7 @@ function Drawer({ tasks, failures, onClose }) {
         <${IconButton} icon="close" label="Close" onClick=${onClose} />
       </div>
       <${Group} title="Uploads" total=${Math.min(sent.length, MOST_ROWS)}>
-        ${sent.map((upload) => html`<${UploadRow} key=${upload.record.task} upload=${upload} />`)}
+        ${sent.map(drawUpload)}
       <//>
       <${Group} title="Running" total=${tasks.length}>
         ${tasks.slice(0, MOST_ROWS).map((task) => html`<${TaskRow} key=${task.id} task=${task} canAct=${canAct} />`)}

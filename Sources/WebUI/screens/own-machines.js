@@ -19,7 +19,9 @@ const Limit = ({ word, used, limit, write }) => html`
     <dt>${word}</dt>
     <dd>
       <b>${write(used)}</b>${limit ? ` of ${write(limit)}` : ", no limit"}${limit && used >= limit ? ", used up" : ""}
-      ${limit > 0 && html`<div class="share" aria-hidden="true"><div style=${{ width: `${Math.min(100, (100 * used) / limit)}%` }}></div></div>`}
+      ${limit > 0 && html`
+        <div class="share" aria-hidden="true"><div style=${{ width: `${Math.min(100, (100 * used) / limit)}%` }}></div></div>
+      `}
     </dd>
   </div>
 `;
@@ -76,9 +78,9 @@ export function OwnMachinesScreen() {
     <div class="columns wide-first">
       <${Card} title=${count(machines.length, "machine")} actions=${html`<a class="more" href="/ui/vms">Show all</a>`}>
         <ul class="devices own-machines">
-          ${machines.slice(0, MOST_MACHINES).map((machine) => html`<${OwnMachine} key=${machine.id} machine=${machine} canAct=${canAct} />`)}
+          ${machines.slice(0, MOST_MACHINES).map((one) => html`<${OwnMachine} key=${one.id} machine=${one} canAct=${canAct} />`)}
         </ul>
-        ${!machines.length && html`<${Empty} icon="machines" title="No machines yet">Your machines and those of your groups appear here.<//>`}
+        ${!machines.length && html`<${Empty} icon="machines" title="No machines yet">The machines of your groups appear here too.<//>`}
       <//>
       <div><${Quotas} view=${view} /></div>
     </div>
