@@ -183,7 +183,7 @@ export class Upload {
     try {
       const answer = await fetch(`/v1/uploads/${this.record.task}`, { headers: VERSION, redirect: "manual", signal, ...piece });
       if (answer.type === "opaqueredirect")
-        return new Problem({ status: 307, detail: "This server cannot pass the file on. Update its agent, or use another server." });
+        return new Problem({ status: 307, detail: "This server cannot pass the file on. Open a server that sees the repository." });
       const text = await answer.text();
       if (answer.ok) return Number(answer.headers.get("Upload-Offset") ?? JSON.parse(text).offset);
       const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
