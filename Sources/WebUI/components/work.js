@@ -97,7 +97,7 @@ function UploadRow({ upload }) {
         </label>
       `}
       ${isOver && record.kind === "package" && html`
-        <a class="button small" href=${`/ui/vms/new?from=import&package=${part(record.volume)}&at=`}>Make a machine</a>
+        <a class="button small" href=${`/ui/new-machine?from=import&package=${part(record.volume)}&at=`}>Make a machine</a>
       `}
       ${!isOver && state !== "needs-file" && state !== "cancelling" && html`
         <${Progress} permille=${state === "sent" ? undefined : share * 1000} label=${`Upload ${record.volume}`} />

@@ -72,7 +72,7 @@ export function OwnMachinesScreen() {
   const machines = view.list("machines");
   return html`
     <${Heading} title="Your machines" note=${note}>
-      ${canAct && html`<a class="button primary" href="/ui/vms/new"><${Icon} name="plus" size=${16} />New machine</a>`}
+      ${canAct && html`<a class="button primary" href="/ui/new-machine"><${Icon} name="plus" size=${16} />New machine</a>`}
     <//>
     <${Concerns} concerns=${concerns} view=${view} />
     <div class="columns wide-first">
