@@ -2,6 +2,7 @@
 import json
 import re
 
+import pytest
 from playwright.sync_api import expect
 
 from conftest import PASSWORD, Screen
@@ -20,15 +21,26 @@ def other_server(pool):
     return next(name for name in pool.servers if name != pool.first and not shown(pool, "server", "show", name)["isMaster"])
 
 
-def start_on(pool, server, name):
-    pool.run("vm", "create", name, "--memory", "64M", "--start")
-    if shown(pool, "vm", "show", name)["server"] != server:
-        pool.run("vm", "migrate", name, "--to", server)
+@pytest.fixture
+def start_on(pool):
+    """Starts a machine on a server, and deletes it after the test."""
+    names = []
+
+    def start(server, name):
+        pool.run("vm", "create", name, "--memory", "64M", "--start")
+        names.append(name)
+        if shown(pool, "vm", "show", name)["server"] != server:
+            pool.run("vm", "migrate", name, "--to", server)
+
+    yield start
+    for name in names:
+        pool.run("vm", "stop", name, "--force")
+        pool.run("vm", "rm", name, "--yes")
 
 
-def test_a_lost_server_is_one_card(tab, pool, halted):
+def test_a_lost_server_is_one_card(tab, pool, start_on, halted):
     server = other_server(pool)
-    start_on(pool, server, "stranded")
+    start_on(server, "stranded")
     screen = tab(bypass_csp=True, viewport={"width": 390, "height": 800})
     page = screen.open()
 
@@ -47,13 +59,12 @@ def test_a_lost_server_is_one_card(tab, pool, halted):
     before.click()
     page.wait_for_selector(".connection.past")
     expect(page.get_by_role("heading", name="Pool", exact=True)).to_be_visible()
-    pool.run("vm", "stop", "stranded", "--force", "--no-wait")
     screen.check(isProvoked=True)
 
 
-def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool):
+def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool, start_on):
     server = other_server(pool)
-    start_on(pool, server, "clinging")
+    start_on(server, "clinging")
     screen = tab()
     page = screen.open()
     card = page.locator(".concern", has_text=server)
@@ -81,7 +92,6 @@ def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool)
         expect(card).to_have_count(0)
     finally:
         pool.run("server", "maintenance", "off", server, "--return", isChecked=False)
-    pool.run("vm", "stop", "clinging", "--force")
     screen.check()
 
 
@@ -102,6 +112,7 @@ def test_a_user_lands_on_his_machines_and_his_quota(browser, pool):
     screen.check()
     context.close()
     pool.run("vm", "stop", "studio01", "--force")
+    pool.run("vm", "rm", "studio01", "--yes")
 
 
 def test_the_history_is_searched_by_the_server(tab, pool):

@@ -191,6 +191,7 @@ def test_the_drawer_cancels_a_task_and_shows_a_failure(tab, pool):
     failed.get_by_role("button", name="Dismiss").click()
     expect(failed).to_have_count(0)
     pool.run("vm", "stop", "drawn", "--force")
+    pool.run("vm", "rm", "drawn", "--yes")
     screen.check()
 
 
