@@ -2,6 +2,7 @@
 import { firstSession } from "./first.js";
 import "./drop.js";
 import "./theme.js";
+import "./cut-text.js";
 import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./preact.js";
 import { now, PoolContext } from "./pool.js";
 import { useMoment } from "./past.js";

@@ -4,6 +4,7 @@ import { request } from "./api.js";
 import { forgetDrafts } from "./draft.js";
 import { connect, disconnect } from "./pool.js";
 import { forgetCopies } from "./upload-store.js";
+import { forgetPictures } from "./screen-pictures.js";
 
 export const SessionContext = createContext(/** @type {Session} */ ({ features: [] }));
 export const useSession = () => useContext(SessionContext);
@@ -34,5 +35,6 @@ export async function logOut() {
   await request("DELETE", "/session");
   forgetDrafts();
   forgetCopies();
+  forgetPictures();
   disconnect();
 }

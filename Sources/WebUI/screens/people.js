@@ -170,10 +170,17 @@ function Accounts({ accounts, isAdministrator, again, run }) {
     setDialog(null);
     again();
   };
+  const removeSecondFactor = (/** @type {API.Account} */ account) =>
+    request("POST", `/accounts/${part(account.name)}/second-factor/remove`, { body: {} }).then(again);
   /** @param {API.Account} account @returns {MenuItem[]} */
   const menu = (account) => [
     ["Role and groups", "edit", () => setDialog({ kind: "edit", account })],
     ["New password", "lock", () => setDialog({ kind: "password", account })],
+    account.hasSecondFactor && !account.isYours && [
+      "Remove second factor",
+      "trash",
+      () => attempt("remove-second-factor", [account.name], () => removeSecondFactor(account)),
+    ],
     item(account.status === "locked" ? "unlock-account" : "lock-account", account, () =>
       run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
     ),
@@ -196,6 +203,7 @@ function Accounts({ accounts, isAdministrator, again, run }) {
             <th>Role</th>
             <th>Groups</th>
             <th>Status</th>
+            <th>Second factor</th>
             <th>Expires</th>
             <th>
               <span class="hidden">Actions</span>
@@ -210,11 +218,12 @@ function Accounts({ accounts, isAdministrator, again, run }) {
                 ${account.isYours && html`<span class="badge">you</span>`}
               </td>
               <td>${account.role}</td>
-              <td>${account.groups.join(", ") || "–"}</td>
+              <td class=${account.groups.length ? "" : "none"}>${account.groups.join(", ") || "–"}</td>
               <td>
                 <${Status} status=${STATUSES[account.status]} />
               </td>
-              <td>
+              <td class=${account.hasSecondFactor ? "" : "none"} data-label="Second factor">${account.hasSecondFactor ? "On" : "–"}</td>
+              <td class=${account.expiresAt ? "" : "none"} data-label="Expires">
                 <${Time} at=${account.expiresAt} />
               </td>
               <td>${isAdministrator && html`<${Menu} label=${`Actions for ${account.name}`} items=${menu(account)} />`}</td>
@@ -268,9 +277,9 @@ function Groups({ groups, isAdministrator, again, run }) {
                 <td>
                   <a href=${`/ui/vms?q=${part(group.name)}`}>${count(group.machineCount, "machine")}</a>
                 </td>
-                <td>${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
-                <td>${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
-                <td>${limit(group.usedDiskMiB, group.diskLimitMiB, size)}</td>
+                <td data-label="Memory">${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
+                <td data-label="Virtual CPUs">${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
+                <td data-label="Disks">${limit(group.usedDiskMiB, group.diskLimitMiB, size)}</td>
                 <td>
                   ${isAdministrator && html`
                     <${Menu}

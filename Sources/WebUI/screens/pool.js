@@ -130,7 +130,7 @@ function WholePool() {
         `)}
       </ul>
     <//>
-    <${LoadCard} title="Load of the last day" />
+    <${LoadCard} />
     <${Card}
       title="Latest"
       actions=${

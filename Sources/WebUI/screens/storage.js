@@ -411,13 +411,14 @@ function Repositories({ view, canApprove }) {
         <ul class="devices">
           ${repositories.map((repository) => {
             const used = repository.capacityMiB ? 1 - repository.freeMiB / repository.capacityMiB : 0;
+            const names = repository.servers.join(", ") || "no server";
             return html`
               <li key=${repository.id}>
                 <${Icon} name="storage" />
                 <div>
                   <b>${repository.name}</b>
-                  <span>
-                    ${repository.location}, on ${repository.servers.join(", ") || "no server"}
+                  <span title=${names}>
+                    ${repository.location}, on ${repository.servers.length > 4 ? count(repository.servers.length, "server") : names}
                   </span>
                   ${repository.allocatedMiB !== undefined && html`
                     <span>
