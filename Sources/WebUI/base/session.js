@@ -3,6 +3,7 @@ import { createContext, useContext } from "./preact.js";
 import { request } from "./api.js";
 import { forgetDrafts } from "./draft.js";
 import { connect, disconnect } from "./pool.js";
+import { forgetCopies } from "./upload-store.js";
 import { forgetPictures } from "./screen-pictures.js";
 
 export const SessionContext = createContext(/** @type {Session} */ ({ features: [] }));
@@ -33,6 +34,7 @@ export async function logIn(credential) {
 export async function logOut() {
   await request("DELETE", "/session");
   forgetDrafts();
+  forgetCopies();
   forgetPictures();
   disconnect();
 }
