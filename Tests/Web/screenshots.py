@@ -29,6 +29,8 @@ def main():
             browser = launch(playwright)
             context = browser.new_context(storage_state=log_in(browser, pool), ignore_https_errors=True, viewport={"width": 1280, "height": 720})
             page = context.new_page()
+            # The charts need some measurements.
+            page.wait_for_timeout(150_000)
             page.goto(f"{pool.address}ui/")
             expect(page.locator(".connection.live")).to_be_visible()
             take(page, "pool.png")
@@ -36,6 +38,11 @@ def main():
             wait_for_colours(page)
             page.keyboard.type("anna\necho Hello from the browser\n")
             take(page, "display.png")
+            pool.run("vm", "set", "web01", "--description", "The web shop")
+            pool.run("vm", "tag", "set", "web01", "team", "shop")
+            page.goto(f"{pool.address}ui/vms/web01")
+            page.wait_for_timeout(3000)
+            take(page, "machine.png")
         finally:
             pool.close()
 

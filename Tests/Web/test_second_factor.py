@@ -154,3 +154,23 @@ def test_an_administrator_requires_it_and_removes_a_lost_one(visitor, administra
         admin.get_by_role("button", name="Stop requiring").click()
         admin.get_by_role("dialog").get_by_role("button", name="Stop requiring").click()
         expect(admin.locator(".second-factor .status")).to_have_text("Optional")
+
+
+def test_the_command_line_sets_it_up_and_logs_in(own_pool, tmp_path):
+    own_pool.run("account", "create", "cleo", "--role", "user", "--password", text=f"{PASSWORD}\n")
+    (tmp_path / "pool.json").write_text(own_pool.file.read_text())
+    (tmp_path / "pool.json").chmod(0o600)
+    options = {"env": os.environ | {"OVM_POOL": str(tmp_path / "pool.json")}, "text": True}
+
+    def log_in(code):
+        return subprocess.run([own_pool.ovm, "login", "--name", "cleo"], input=f"{PASSWORD}\n{code}\n", **options).returncode
+
+    assert log_in("") == 0
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    with subprocess.Popen([own_pool.ovm, "account", "second-factor", "set", "-o", "name"], **pipes, **options) as setup:
+        print(PASSWORD, file=setup.stdin, flush=True)
+        address = next(line.strip() for line in setup.stderr if "otpauth://" in line)
+        secret = parse_qs(urlsplit(address).query)["secret"][0]
+        recovery = setup.communicate(f"{code_of(secret)}\n")[0].split()
+    code = code_of(secret, 1)
+    assert [log_in(given) for given in ("", code, code, recovery[0], recovery[0])] == [1, 0, 1, 0, 1]

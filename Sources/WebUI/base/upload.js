@@ -41,7 +41,6 @@ export class Upload {
   /** Whether the browser has a copy of the file for the time after a reload. */
   isKept = false;
   /** @type {(share: number) => void} */
-  report = () => {};
   controller = new AbortController();
   /** Lets another tab continue the upload. */
   release = () => {};
@@ -165,7 +164,6 @@ export class Upload {
         if (offset !== undefined) failures = 0;
         offset = answer;
         this.set({ share: offset / file.size, problem: undefined });
-        this.report(this.share);
       }
     }
   }
@@ -219,17 +217,6 @@ export async function beginUpload(file, fields, signal) {
   if (signal?.aborted) begun.cancel();
   else begun.send(file);
   return { volume, begun };
-}
-
-/**
- * Creates a volume from a file, and waits for its last byte. `report` gets the share that has arrived, 0 to 1.
- * @param {Blob} file @param {API.CreateVolume} fields @param {(share: number) => void} report @param {AbortSignal} [signal]
- */
-export async function upload(file, fields, report, signal) {
-  const { volume, begun } = await beginUpload(file, fields, signal);
-  begun.report = report;
-  await begun.done;
-  return volume;
 }
 
 /** @param {import("./upload-store.js").UploadRecord} known */
