@@ -40,7 +40,6 @@ export class Upload {
   problem;
   /** Whether the browser has a copy of the file for the time after a reload. */
   isKept = false;
-  /** @type {(share: number) => void} */
   controller = new AbortController();
   /** Lets another tab continue the upload. */
   release = () => {};
