@@ -43,15 +43,18 @@ final class PoolWrites: Sendable {
         try await write(command, principal: try await callers.caller(of: request).principal, for: request, body: body)
     }
 
+    /// - Parameter expected: the version that the object must have; by default that of the header `If-Match`.
     func write(
-        _ command: PoolCommand, principal: Principal, for request: APIRequest, body: [UInt8]? = nil
+        _ command: PoolCommand, principal: Principal, for request: APIRequest, body: [UInt8]? = nil, expected: LogIndex? = nil
     ) async throws(APIRefusal) -> Written {
+        var expected = expected
+        if expected == nil { expected = try await expectedVersion(request) }
         let key = try request.clientKey().map { Self.idempotencyKey($0, request.method, request.path, body: body ?? request.content) }
         // At a login or a join there is no caller yet, and the answer shows nothing of the pool's objects.
         let visibility = request.reader?.visibility ?? .nothing
         let entry = PoolEntry(
             command: command, principal: principal, proposedAt: clock.now().wall, reason: try request.reason(), idempotency: key,
-            expected: try await expectedVersion(request))
+            expected: expected)
         let caller = request.reader?.caller
         var warning: Message?
         if let caller {

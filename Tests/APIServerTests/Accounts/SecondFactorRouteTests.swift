@@ -77,6 +77,19 @@ struct SecondFactorRouteTests {
         #expect(try await scene.send("GET", "/v1/accounts/ulla").document(AccountDocument.self).recoveryCodeCount == 9)
     }
 
+    @Test("a login that is under way does not survive a new password or another factor")
+    func race() async throws {
+        try #require(try await set(code: code(-1)).status == 200)
+        let other = try #require(SecondFactor(secret: [UInt8](repeating: 1, count: 20), recoveryCodes: [], usedSteps: []))
+
+        await scene.gateway.follow(nextWriteWith: .account(.named("ulla"), .secondFactor(.set(other))))
+        #expect(try await logIn(code()).status == 401)
+        _ = try await scene.send("POST", Self.path + "/remove", "{}")
+        await scene.gateway.follow(nextWriteWith: .account(.named("ulla"), .setPassword(nil)))
+        #expect(try await logIn(code(), secret: Base32.encode(Self.secret)).status == 401)
+        #expect(await scene.gateway.state.account(named: "ulla")?.tokens.contains(where: \.isSession) == false)
+    }
+
     @Test("a token alone can neither set, replace nor remove a second factor")
     func proofs() async throws {
         #expect(try await set(code: code(), password: "wrong").status == 403)

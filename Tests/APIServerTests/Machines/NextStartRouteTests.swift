@@ -101,6 +101,16 @@ struct NextStartRouteTests {
         #expect(try await machine().hasNextStart == nil)
     }
 
+    @Test("a viewer gets neither the password of a saved change nor a digest of it")
+    func hidesPassword() async throws {
+        try #require(try await save(adding: #"vncpasswd = "rgwbpxbb""#).status == 200)
+        let answer = try await scene.send("GET", "/v1/vms/web01", as: "vera")
+        let guess = try await scene.send("PATCH", "/v1/vms/web01", #"{"atNextStart": true, "configurationVersion": "1"}"#, as: "vera")
+
+        #expect(try answer.document(MachineDocument.self).configurationVersion == nil && !answer.text.contains("rgwbpxbb"))
+        #expect(guess.status == 403)
+    }
+
     @Test("a saved change ends when it is discarded, or when nothing differs any more")
     func ends() async throws {
         for ending in [#""discardNextStart": true"#, #""memoryMiB": 1024, "maximumMemoryMiB": 1024, "atNextStart": true"#] {

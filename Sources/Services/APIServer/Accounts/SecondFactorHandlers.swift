@@ -24,27 +24,25 @@ struct SecondFactorHandlers: Handlers {
         guard account.password != nil else { throw Self.withoutPassword(account.name) }
         try await SessionHandlers(api: api).checkPassword(wanted.password, of: account, for: request)
         let (factor, codes) = try newFactor(secret: wanted.secret, code: wanted.code, refusing: .forbidden)
-        if account.secondFactor != nil {
-            try await use(wanted.oldCode, of: account, as: caller.principal, for: request, refusing: .forbidden)
-        }
-        // With an idempotency key, a repeated request would get the outcome of the first one, and recovery codes that the pool never had.
-        let command = PoolCommand.account(.numbered(account.id), .secondFactor(.set(factor)))
-        let headers = [APIReply.Header("Cache-Control", "no-store")]
-        return try await writes.write(command, for: request.with(idempotencyKey: nil), body: [], headers: headers) {
-            _, _ throws(APIRefusal) in RecoveryCodesDocument(recoveryCodes: codes)
-        }
+        var proven = ProvenAccount(account, as: caller.principal, api)
+        if account.secondFactor != nil { try await use(wanted.oldCode, of: &proven, for: request, refusing: .forbidden) }
+        let written = try await proven.write(.secondFactor(.set(factor)), for: request)
+        let read = try await writes.lookAfter(written) { _, _ throws(APIRefusal) in RecoveryCodesDocument(recoveryCodes: codes) }
+        return Reply(read.document, read, headers: [APIReply.Header("Cache-Control", "no-store")])
     }
 
     func removeSecondFactor(_ request: APIRequest, _ wanted: RemoveSecondFactorRequest) async throws(APIRefusal) -> Reply<AccountDocument> {
         let (account, caller) = try await target(of: request)
         if caller.payer != .account(account.id) {
             try SessionHandlers.checkIsAdministrator(caller)
+            _ = try await writes.write(.account(.numbered(account.id), .secondFactor(.remove)), for: request, body: [])
         } else if account.secondFactor != nil {
             try await SessionHandlers(api: api).checkPassword(wanted.password, of: account, for: request)
             guard try await !isRequired() else { throw Self.required }
-            try await use(wanted.code, of: account, as: caller.principal, for: request, refusing: .forbidden)
+            var proven = ProvenAccount(account, as: caller.principal, api)
+            try await use(wanted.code, of: &proven, for: request, refusing: .forbidden)
+            try await proven.write(.secondFactor(.remove), for: request)
         }
-        _ = try await writes.write(.account(.numbered(account.id), .secondFactor(.remove)), for: request, body: [])
         // An account with the role monitor does not even see itself in the pool's state.
         let read = try await reads.look(
             .stale, seenBy: .everything, AccountHandlers.account(account.name, for: caller, at: clock.now().wall))
@@ -54,11 +52,11 @@ struct SecondFactorHandlers: Handlers {
     /// Checks the second factor at a login whose password is right, or sets one up.
     ///
     /// - Returns: the recovery codes of a new second factor.
-    func pass(_ wanted: BeginSessionRequest, of account: Account, for request: APIRequest) async throws(APIRefusal) -> [String]? {
-        let principal = Principal.operator(name: account.name, account: account.id, token: nil)
-        guard account.secondFactor == nil else {
+    func pass(_ wanted: BeginSessionRequest, of proven: inout ProvenAccount, for request: APIRequest) async throws(APIRefusal) -> [String]?
+    {
+        guard proven.account.secondFactor == nil else {
             guard wanted.secret == nil else { throw Self.setUpAlready }
-            try await use(wanted.code, of: account, as: principal, for: request, refusing: .unauthenticated)
+            try await use(wanted.code, of: &proven, for: request, refusing: .unauthenticated)
             return nil
         }
         guard let secret = wanted.secret else {
@@ -67,7 +65,7 @@ struct SecondFactorHandlers: Handlers {
             return nil
         }
         let (factor, codes) = try newFactor(secret: secret, code: wanted.code ?? "", refusing: .unauthenticated)
-        try await write(.set(factor), of: account, as: principal, for: request)
+        try await proven.write(.secondFactor(.set(factor)), for: request)
         return codes
     }
 
@@ -108,8 +106,9 @@ struct SecondFactorHandlers: Handlers {
 
     /// Compares a code, and uses it up in the log. So no other server accepts it again.
     private func use(
-        _ code: String?, of account: Account, as principal: Principal, for request: APIRequest, refusing kind: ProblemKind
+        _ code: String?, of proven: inout ProvenAccount, for request: APIRequest, refusing kind: ProblemKind
     ) async throws(APIRefusal) {
+        let account = proven.account
         guard let code, !code.isEmpty else { throw APIRefusal(kind, Message.secondFactorNeeded) }
         let proof: SecondFactorProof?
         if let bytes = Base32.decode(code), bytes.count == Self.recoveryCodeBytes {
@@ -129,17 +128,10 @@ struct SecondFactorHandlers: Handlers {
             throw APIRefusal(kind, Message.secondFactorWrong)
         }
         do throws(APIRefusal) {
-            try await write(.use(proof), of: account, as: principal, for: request)
+            try await proven.write(.secondFactor(.use(proof)), for: request)
         } catch {
             throw error.problem.code == Message.secondFactorWrong.code ? APIRefusal(kind, Message.secondFactorWrong) : error
         }
-    }
-
-    private func write(
-        _ change: SecondFactorRequest, of account: Account, as principal: Principal, for request: APIRequest
-    ) async throws(APIRefusal) {
-        _ = try await writes.write(
-            .account(.numbered(account.id), .secondFactor(change)), principal: principal, for: request.with(idempotencyKey: nil), body: [])
     }
 
     // MARK: Refusals

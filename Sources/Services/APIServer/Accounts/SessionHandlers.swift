@@ -39,26 +39,33 @@ struct SessionHandlers: Handlers {
             return account
         }
         try checkIsActive(account, for: request)
-        let recoveryCodes = try await SecondFactorHandlers(api: api).pass(wanted, of: account, for: request)
-        var session = try await openSession(of: account, for: request)
+        var proven = ProvenAccount(account, api)
+        let recoveryCodes = try await SecondFactorHandlers(api: api).pass(wanted, of: &proven, for: request)
+        let (made, token) = newSession(of: account)
+        try await proven.write(.addToken(token), for: request)
+        var session = made
         session.recoveryCodes = recoveryCodes
         return session
     }
 
-    /// Begins a session for somebody who has proved to own the account. The server makes the token, because the client has sent it a secret
-    /// anyway.
+    /// Begins a session for somebody whom the identity provider has confirmed.
     func openSession(of account: Account, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
         try checkIsActive(account, for: request)
-        let text = Base64URL.encode(Cryptography.randomBytes(32))
-        let lifetime = APILimits.sessionLifetime.components.seconds * 1_000
-        let token = NewAccountToken(digest: SHA256Digest(of: Array(text.utf8)), lifetimeMilliseconds: lifetime, isSession: true)
+        let (session, token) = newSession(of: account)
         // With an idempotency key, a repeated request would get the outcome of the first one, whose token nobody knows any more.
         _ = try await writes.write(
             .account(.numbered(account.id), .addToken(token)),
             principal: .operator(name: account.name, account: account.id, token: nil), for: request.with(idempotencyKey: nil), body: [])
-        return LoginDocument(
-            account: account.name, role: account.role.word, token: text,
-            expiresAt: APITime(milliseconds: clock.now().wall.milliseconds + lifetime))
+        return session
+    }
+
+    /// The server makes the token, because the client has sent it a secret anyway.
+    private func newSession(of account: Account) -> (LoginDocument, NewAccountToken) {
+        let text = Base64URL.encode(Cryptography.randomBytes(32))
+        let lifetime = APILimits.sessionLifetime.components.seconds * 1_000
+        let token = NewAccountToken(digest: SHA256Digest(of: Array(text.utf8)), lifetimeMilliseconds: lifetime, isSession: true)
+        let end = APITime(milliseconds: clock.now().wall.milliseconds + lifetime)
+        return (LoginDocument(account: account.name, role: account.role.word, token: text, expiresAt: end), token)
     }
 
     func endSession(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {

@@ -94,6 +94,8 @@ extension APIRequest {
 
 extension MachineDocument {
     mutating func hidePasswords() {
+        // The version is a weak digest of the whole text. A search finds a short password from it in seconds.
+        configurationVersion = nil
         configuration = configuration.map { DomainConfigurationText.hidingPasswords(in: $0) }
         if let saved = nextStart?.configuration { nextStart?.configuration = DomainConfigurationText.hidingPasswords(in: saved) }
     }

@@ -149,6 +149,8 @@ struct MachineHandlers: Handlers {
         let name = request.parameter("name")
         let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }
             .document
+        // The pool refuses this caller. An earlier refusal of the version would confirm a guess of a password in the vm.cfg.
+        guard request.usable.sees(machine) else { return (wanted, try ConfigurationEdit.change(wanted, of: machine, api.review), nil) }
         let edit = try NextStartEdit(wanted, of: machine, api.review)
         return (edit.now, edit.now.changesConfiguration ? try ConfigurationEdit.change(edit.now, of: machine, api.review) : nil, edit.later)
     }
