@@ -130,6 +130,42 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
     screen.check()
 
 
+def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
+    machines += ["both01", "both02", "both03"]
+    for name in machines:
+        pool.run("vm", "create", "--file", "-", text=f'name = "{name}"\nmemory = 64\nmaxmem = 512\nmaxvcpus = 4\n')
+    first, second, third = sorted(pool.servers)[:3]
+    pool.run("vm", "set", "both01", "--preferred", first)
+    pool.run("vm", "tag", "set", "both01", "stage=1")
+    for rule in ("mine", "theirs"):
+        pool.run("rule", "add", rule, "--anti-affinity", "--soft", "--vm", "both02,both03")
+    screen = tab()
+    page = screen.open("vms/both01/edit")
+    memory, processors = page.get_by_label("Memory", exact=True), page.get_by_label("Virtual CPUs")
+    tag = page.get_by_label("Value of tag 1")
+    for box in ("mine", third):
+        page.get_by_role("checkbox", name=box, exact=True).check()
+    for field, texts in ((processors, ["2", "", "1"]), (memory, ["96 MB", "", "64 MB"]), (tag, ["2", "1"])):
+        for text in texts:
+            field.fill(text)
+            expect(field).to_have_value(text)
+
+    pool.run("rule", "set", "theirs", "--add", "both01")
+    pool.run("vm", "tag", "set", "both01", "stage=3", "other=4")
+    pool.run("vm", "set", "both01", "--preferred", second, "--vcpus", "3", "--memory", "128M")
+    expect(processors).to_have_value("3")
+    expect(memory).to_have_value("128 MiB")
+    with page.expect_request(lambda request: request.method == "PATCH") as sent:
+        page.get_by_role("button", name="Save").click()
+
+    expect(page.get_by_role("heading", name="both01", exact=True)).to_be_visible()
+    assert sent.value.post_data_json == {"preferredServers": [second, third], "addRules": ["mine"], "removeRules": []}
+    assert shown(pool, "vm", "show", "both01")["tags"] == {"stage": "3", "other": "4"}
+    for rule in ("mine", "theirs"):
+        pool.run("rule", "rm", rule)
+    screen.check()
+
+
 def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     """The list sends eight requests at once, so the ninth leaves after the question has closed."""
     machines += [f"why{number}" for number in range(9)]

@@ -106,6 +106,39 @@ def test_an_upload_continues_after_a_reload(tab, pool, file):
     screen.check()
 
 
+def test_another_tab_takes_an_upload_over(tab, pool, file):
+    screen = tab()
+    page = screen.open("storage?tab=images")
+    sender = page.context.new_page()
+    sender.add_init_script(HOLD)
+    sender.goto(page.url)
+    begin(sender, file, "handed")
+    wait_for_second_piece(sender)
+    sender.wait_for_selector("[data-kept=true]")
+
+    sender.close()
+
+    check_arrival(page, pool, file, "handed")
+    screen.check()
+
+
+def test_a_cancel_without_an_answer_is_sent_again(tab, file):
+    screen = tab()
+    screen.page.add_init_script(HOLD)
+    page = screen.open("storage?tab=images")
+    begin(page, file, "late")
+    wait_for_second_piece(page)
+    task = read(page, "volumes/late")["task"]
+    page.route(f"**/v1/tasks/{task}", lambda route: route.abort(), times=1)
+    row = open_drawer(page).get_by_role("listitem").filter(has_text="late")
+
+    with page.expect_event("requestfailed", lambda request: request.method == "DELETE"):
+        row.get_by_role("button", name="Cancel").click()
+
+    expect(row).to_have_count(0, timeout=15_000)
+    assert read(page, f"tasks/{task}")["status"] == "cancelled"
+
+
 def test_only_the_same_file_continues_an_upload(tab, pool, file, tmp_path):
     """The browser stores no files here."""
     other = tmp_path / "other" / file.name

@@ -6,14 +6,14 @@ import { workChanged } from "./work.js";
 
 const PIECE = 8 * 1024 * 1024;
 const LONGEST_PAUSE = 10_000;
-/** After a reload, the former page needs a moment to release its uploads. */
-const LOCK_WAIT = 3000;
 const VERSION = { "Tus-Resumable": "1.0.0" };
 /** The server is busy, or has another offset. */
 const PASSING = [408, 409, 429];
 
 /** @type {Map<number, Upload>} The uploads by their tasks. */
 export const uploads = new Map();
+/** @type {Map<number, Upload>} The uploads that this tab takes over when their tab ends. */
+const awaited = new Map();
 /** @type {string} */
 let account;
 
@@ -29,6 +29,8 @@ const chain = async (digest, file, start) =>
 
 /** @param {Blob} file */
 const nameOf = (file) => (file instanceof File ? file.name : "");
+const isFinal = (/** @type {Problem} */ { status }) => status >= 300 && status < 500 && !PASSING.includes(status);
+const pause = (/** @type {number} */ failures) => new Promise((end) => setTimeout(end, Math.min(LONGEST_PAUSE, 500 * failures)));
 const cancelled = () => new Problem({ type: "cancelled", title: "The upload was cancelled", detail: "The pool keeps nothing." });
 
 export class Upload {
@@ -75,13 +77,23 @@ export class Upload {
     forgetRecord(this.record);
   }
 
-  /** Ends the request and the task. Without an answer of the pool, the upload stays in the list, and people can cancel it again. */
+  /** Ends the request and the task. Without an answer of the pool, the upload stays in the list, and this asks again. */
   async cancel() {
     this.controller.abort();
+    const { signal } = (this.controller = new AbortController());
     this.fail(cancelled());
     saveRecord(Object.assign(this.record, { isCancelled: true }));
     this.set({ state: "cancelling", problem: undefined });
-    await request("DELETE", `/tasks/${part(this.record.task)}`).then(() => this.forget(), (problem) => this.set({ problem }));
+    for (let failures = 1; !signal.aborted; failures += 1) {
+      try {
+        await request("DELETE", `/tasks/${part(this.record.task)}`);
+        return this.forget();
+      } catch (problem) {
+        this.set({ problem });
+        if (isFinal(problem)) return;
+        await pause(failures);
+      }
+    }
   }
 
   /**
@@ -153,12 +165,12 @@ export class Upload {
       const [answer] = await Promise.all([this.exchange(file, offset, signal), hashThrough((offset ?? -PIECE) + 2 * PIECE)]);
       signal.throwIfAborted();
       if (answer instanceof Problem) {
-        if (answer.status >= 300 && answer.status < 500 && !PASSING.includes(answer.status)) throw answer;
+        if (isFinal(answer)) throw answer;
         // A file that was changed or removed looks like a lost connection. This throws then.
         await file.slice(offset ?? 0, (offset ?? 0) + 1).arrayBuffer();
         offset = undefined;
         this.set({ problem: answer });
-        await new Promise((end) => setTimeout(end, Math.min(LONGEST_PAUSE, 500 * (failures += 1))));
+        await pause((failures += 1));
       } else {
         if (offset !== undefined) failures = 0;
         offset = answer;
@@ -190,10 +202,10 @@ export class Upload {
     }
   }
 
-  /** Only one tab sends an upload. Returns whether this tab does. */
+  /** Only one tab sends an upload. Waits for the turn of this tab. Returns false if the upload stops before. */
   claim() {
     return new Promise((answer) => {
-      const signal = /** @type {any} */ (AbortSignal).timeout(LOCK_WAIT);
+      const { signal } = this.controller;
       const hold = () => new Promise((release) => answer(Boolean((this.release = () => release(undefined)))));
       navigator.locks.request(keyOf(this.record), { signal }, hold).catch(() => answer(false));
     });
@@ -220,12 +232,18 @@ export async function beginUpload(file, fields, signal) {
 
 /** @param {import("./upload-store.js").UploadRecord} known */
 async function resume(known) {
+  if (uploads.has(known.task) || awaited.has(known.task)) return;
   const found = new Upload(known);
-  if (uploads.has(known.task) || !(await found.claim())) return;
-  const file = await readCopy(known);
+  awaited.set(known.task, found);
+  const file = (await found.claim()) && (await readCopy(known));
+  if (found.controller.signal.aborted) return;
+  awaited.delete(known.task);
   // Another tab may have sent more meanwhile.
   found.record = readRecords().find((record) => keyOf(record) === keyOf(known));
-  if (!found.record || account !== known.account) return found.release();
+  if (!found.record) return found.release();
+  if (now.tasks.get(known.task)?.endedAt) return found.forget();
+  // The request for the file belongs into a tab that people see.
+  if (!file && !found.record.isCancelled && document.hidden) return found.release();
   uploads.set(known.task, found);
   found.set({ isKept: Boolean(file) });
   if (found.record.isCancelled) found.cancel();
@@ -251,6 +269,11 @@ function followTasks() {
 export function runUploads(name) {
   account = name;
   let hasResumed = false;
+  const resumeAll = () => {
+    if (hasResumed) for (const record of readRecords()) if (record.pool === now.pool?.id && record.account === name) resume(record);
+  };
+  window.addEventListener("storage", resumeAll);
+  document.addEventListener("visibilitychange", resumeAll);
   const unsubscribe = now.subscribe(() => {
     if (!now.isComplete) return;
     followTasks();
@@ -261,14 +284,17 @@ export function runUploads(name) {
       // A missing task is older than the list, or newer than the state of this server.
       const isOver = task ? task.endedAt : record.account === name && record.task <= now.index;
       if (record.pool !== now.pool.id || isOver) forgetRecord(record);
-      else if (record.account === name) resume(record);
     }
+    resumeAll();
   });
   return () => {
     unsubscribe();
+    window.removeEventListener("storage", resumeAll);
+    document.removeEventListener("visibilitychange", resumeAll);
     account = undefined;
     const problem = new Problem({ title: "The session has ended", detail: "Log in to continue the upload." });
-    for (const known of uploads.values()) known.stop(problem);
+    for (const known of [...uploads.values(), ...awaited.values()]) known.stop(problem);
+    awaited.clear();
   };
 }
 

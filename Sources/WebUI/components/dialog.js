@@ -193,6 +193,18 @@ export function Field({ label, help, children, options, rows, ...given }) {
 }
 
 /**
+ * Calls `follow` if a field shows `value`, and that changes. A field with other content keeps it.
+ * @param {number | undefined} value @param {() => number | undefined} shown @param {() => void} follow
+ */
+export function useFollowing(value, shown, follow) {
+  const former = useRef(value);
+  useLayoutEffect(() => {
+    if (value !== former.current && shown() === former.current) follow();
+    former.current = value;
+  }, [value]);
+}
+
+/**
  * An amount of memory or disk space, which people type with its unit. The form gets MiB.
  * `unit`: the unit of a number alone, `m` or `g`. Without it, people must type a unit.
  * `onAmount` gets the MiB while somebody types; undefined for a text without an amount
@@ -209,6 +221,7 @@ export function SizeField({ name, value, unit, least = 1, help, onAmount, ...res
   /** @type {Ref<HTMLElement>} */
   const field = useRef();
   const amount = readSize(text, unit);
+  useFollowing(value, () => amount, () => setText(value ? exactSize(value) : ""));
   useLayoutEffect(() => {
     const isWrong = text.trim() && !(amount >= least);
     /** @type {HTMLInputElement} */

@@ -1,7 +1,7 @@
 // The fields that the form for a new machine and the form that edits one share. Their values have the names of the API.
-import { html } from "../base/preact.js";
+import { html, useRef } from "../base/preact.js";
 import { usePool } from "../base/pool.js";
-import { Check, Field, SizeField } from "./dialog.js";
+import { Check, Field, SizeField, useFollowing } from "./dialog.js";
 
 /**
  * @typedef {Pick<API.ChangeMachine, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB" | "maximumVirtualCPUs"
@@ -44,11 +44,18 @@ export const ticked = (values, change, name) => ({
  * The listener is outside the field, so that the field can be empty while somebody types.
  * @param {Editing & { name: keyof Settings }} props
  */
-const NumberField = ({ values, change, help, name, ...rest }) => html`
-  <div onInput=${({ target }) => change({ [name]: target.value ? Number(target.value) : undefined })}>
-    <${Field} type="number" data-field=${name} value=${values[name]} help=${help?.[name]} ...${rest} />
-  </div>
-`;
+function NumberField({ values, change, help, name, ...rest }) {
+  /** @type {Ref<HTMLElement>} */
+  const field = useRef();
+  const input = () => field.current.querySelector("input");
+  const shown = () => (input().value ? Number(input().value) : undefined);
+  useFollowing(/** @type {number} */ (values[name]), shown, () => (input().value = String(values[name] ?? "")));
+  return html`
+    <div ref=${field} onInput=${() => change({ [name]: shown() })}>
+      <${Field} type="number" data-field=${name} value=${values[name]} help=${help?.[name]} ...${rest} />
+    </div>
+  `;
+}
 
 /** @param {Editing & { name: keyof Settings }} props */
 const MemoryField = ({ values, change, help, name, ...rest }) => html`

@@ -16,7 +16,7 @@ import { GroupField } from "../components/owner-fields.js";
 import {
   BootField, Boxes, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
-import { WORDS, isPlaced, planOf, save, valuesOf } from "./edit-requests.js";
+import { WORDS, changesOf, draftOf, isPlaced, planOf, save, valuesOf } from "./edit-requests.js";
 
 /** @typedef {import("./edit-requests.js").Values} Values */
 /** @typedef {import("./edit-requests.js").TagChange} TagChange */
@@ -25,15 +25,17 @@ import { WORDS, isPlaced, planOf, save, valuesOf } from "./edit-requests.js";
 /** @param {{ tags: API.Tag[], changes: TagChange[], onChange: (changes: TagChange[]) => void }} props */
 function TagFields({ tags, changes, onChange }) {
   const edited = (/** @type {string} */ key) => changes.find((tag) => !tag.isNew && tag.key === key);
+  const added = changes.filter((tag) => tag.isNew || !tags.some(({ key }) => key === tag.key));
   /** @type {TagChange[]} */
-  const rows = [...tags.map((tag) => edited(tag.key) ?? tag), ...changes.filter((tag) => tag.isNew)].filter((tag) => tag.value !== null);
+  const rows = [...tags.map((tag) => edited(tag.key) ?? tag), ...added].filter((tag) => tag.value !== null);
+  const differs = (/** @type {TagChange} */ { key, value, isNew }) => isNew || !tags.some((tag) => tag.key === key && tag.value === value);
   /** @param {TagChange} row @param {Partial<TagChange>} some */
   const set = (row, some) =>
-    onChange(changes.includes(row) ? changes.map((tag) => (tag === row ? { ...row, ...some } : tag)) : [...changes, { ...row, ...some }]);
+    onChange((changes.includes(row) ? changes : [...changes, row]).map((tag) => (tag === row ? { ...row, ...some } : tag)).filter(differs));
   const remove = (/** @type {TagChange} */ row) => (row.isNew ? onChange(changes.filter((tag) => tag !== row)) : set(row, { value: null }));
   return html`
     ${rows.map((row, index) => html`
-      <div class="tag-row" key=${index}>
+      <div class="tag-row" key=${row.isNew ? `new ${changes.filter((tag) => tag.isNew).indexOf(row)}` : row.key}>
         <input
           type="text"
           aria-label=${`Key of tag ${index + 1}`}
@@ -85,7 +87,7 @@ function Summary({ plan: { now, later } }) {
 /** @param {{ machine: API.Machine, tags: API.Tag[], view: PoolView }} props */
 function Form({ machine, tags, view }) {
   const isManager = mayAct(useSession(), "manager");
-  const [changes, change, forget] = useDraft(`changes of machine ${machine.id}`, /** @type {Values} */ ({}));
+  const [draft, keep, forget] = useDraft(`changes of machine ${machine.id}`, /** @type {import("./edit-requests.js").Draft} */ ({}));
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
   /** @type {Ref<HTMLElement>} */
@@ -98,6 +100,8 @@ function Form({ machine, tags, view }) {
   }, []);
   const rules = view.list("rules");
   const former = valuesOf(machine, rules);
+  const changes = changesOf(former, draft);
+  const change = (/** @type {Values} */ some) => keep(draftOf(former, some));
   /** @type {Values} */
   const values = { ...former, ...Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined)) };
   const editing = { values, change };

@@ -1,7 +1,7 @@
 // Finds out what the form of a machine changes and when that takes effect, and sends it.
 import { change } from "../base/actions.js";
 import { without } from "../base/addresses.js";
-import { Problem, part, request } from "../base/api.js";
+import { Problem, get, part, request } from "../base/api.js";
 import { arrival, now as live } from "../base/pool.js";
 
 /** @typedef {{ key: string, value: string | null, isNew?: boolean }} TagChange `null` removes the tag. */
@@ -10,6 +10,8 @@ import { arrival, now as live } from "../base/pool.js";
  *   & Pick<API.ChangeMachine, "firmware" | "os" | "display" | "onCrash" | "force"> & { rules?: string[], tags?: TagChange[] }} Values
  */
 /** @typedef {keyof typeof WORDS} Name */
+/** @typedef {{ added: string[], removed: string[] }} Toggles */
+/** @typedef {Omit<Values, "rules" | "preferredServers"> & { rules?: Toggles, preferredServers?: Toggles }} Draft */
 
 export const WORDS = {
   name: "name", description: "description", group: "group", owner: "owner", memoryMiB: "memory", virtualCPUs: "virtual CPUs",
@@ -42,6 +44,34 @@ export function valuesOf(machine, rules) {
     rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),
   };
 }
+
+/** @param {string[]} former @param {string[]} wanted @returns {Toggles} */
+const togglesOf = (former, wanted) => ({ added: without(wanted, former), removed: without(former, wanted) });
+
+/** @param {string[]} names @param {Toggles} toggles */
+const toggled = (names, { added, removed }) => [...without(names, removed), ...without(added, names)];
+
+/**
+ * The part of an input that a draft keeps: no value that the machine has already, and of a list only the boxes that differ.
+ * @param {Values} former @param {Values} some
+ * @returns {Draft}
+ */
+export const draftOf = (former, some) =>
+  Object.fromEntries(/** @type {Name[]} */ (Object.keys(some)).map((name) => {
+    if (name === "rules" || name === "preferredServers") return [name, togglesOf(former[name], some[name])];
+    return [name, some[name] === (former[name] ?? "") ? undefined : some[name]];
+  }));
+
+/**
+ * The values that a draft asks for.
+ * @param {Values} former @param {Draft} draft
+ * @returns {Values}
+ */
+export const changesOf = (former, { rules, preferredServers, ...rest }) => ({
+  ...rest,
+  rules: rules && toggled(former.rules, rules).sort(),
+  preferredServers: preferredServers && toggled(former.preferredServers, preferredServers).sort(),
+});
 
 /**
  * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect. `keys`: those of
@@ -100,8 +130,11 @@ export async function save(machine, former, { changed, now, later, losesMuch, ke
   const { memoryMiB, virtualCPUs } = { ...former, ...changed };
   if (changed.maximumMemoryMiB < memoryMiB || changed.maximumVirtualCPUs < virtualCPUs)
     throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
+  // The pool takes only the whole list, and the form can be a moment behind.
+  const preferredServers = changed.preferredServers
+    && toggled((await get(path)).preferredServers, togglesOf(former.preferredServers, changed.preferredServers));
   const direct = {
-    ...settingsOf(changed, now),
+    ...settingsOf({ ...changed, preferredServers }, now),
     ...(rules && { addRules: without(rules, former.rules), removeRules: without(former.rules, rules) }),
     force: (losesMuch && now.includes("memoryMiB")) || undefined,
   };
