@@ -130,6 +130,21 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
     screen.check()
 
 
+@pytest.mark.parametrize("typed, maximum", [(None, 128), ("256 MB", 256)])
+def test_the_form_shows_the_maximum_that_is_saved(tab, pool, machines, typed, maximum):
+    machines.append("shrink01")
+    pool.run("vm", "create", "--file", "-", text='name = "shrink01"\ntype = "hvm"\nmemory = 256\n')
+    page = tab().open("vms/shrink01/edit")
+    page.get_by_label("Memory", exact=True).fill("128 MB")
+    expect(page.get_by_label("Maximum memory")).to_have_value(re.compile("^128"))
+    if typed:
+        page.get_by_label("Maximum memory").fill(typed)
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("heading", name="shrink01", exact=True)).to_be_visible()
+    needs = shown(pool, "vm", "show", "shrink01")["requirements"]
+    assert (needs["memoryMiB"], needs["maximumMemoryMiB"]) == (128, maximum)
+
+
 def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     """The list sends eight requests at once, so the ninth leaves after the question has closed."""
     machines += [f"why{number}" for number in range(9)]

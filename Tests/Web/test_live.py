@@ -169,6 +169,8 @@ def test_the_browser_keeps_the_chosen_columns(tab):
     page.get_by_role("button", name="Standard columns").click()
     page.get_by_role("button", name="Done").click()
     expect(heads).to_have_text(standard)
+    page.set_viewport_size({"width": 820, "height": 860})
+    expect(heads).to_have_text(["", "Name", "Status", "Address", "Action"])
     page.get_by_role("row", name="win2003").get_by_role("link", name="Open the display").click()
     expect(page.get_by_role("status")).to_have_text("Connected")
     screen.check()

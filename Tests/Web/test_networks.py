@@ -177,6 +177,7 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     network, firewall = card(page, "Network"), card(page, "Firewall")
     network.get_by_role("button", name="Attach").click()
     page.get_by_role("dialog").get_by_label("Network").select_option("lab")
+    expect(page.get_by_role("dialog")).not_to_contain_text("Empty: DHCP")
     answer(page, "Attach", {"Address": "10.0.31.20"})
     row = network.get_by_role("listitem").filter(has_text="1: lab")
     expect(row).to_contain_text("10.0.31.20/24, gateway 10.0.31.1")
@@ -198,6 +199,23 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     expect(page.get_by_role("dialog")).to_contain_text("This is the last rule")
     answer(page, "Remove")
     assert shown(pool, "vm", flask)["firewall"] == []
+    screen.check()
+
+
+def test_an_interface_moves_to_another_network(tab, pool, flask):
+    pool.run("vm", "create", flask, "--memory", "64M", "--network", "edge", "--start")
+    mac = shown(pool, "vm", flask)["interfaces"][0]["mac"]
+    screen = tab()
+    page = screen.open(f"vms/{flask}")
+    page.get_by_role("button", name="Move interface 0").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("must be off")
+    expect(dialog.get_by_role("button", name="Move")).to_be_disabled()
+    pool.run("vm", "stop", flask, "--force")
+    dialog.get_by_label("Network", exact=True).select_option("lab")
+    answer(page, "Move")
+    expect(card(page, "Network")).to_contain_text("10.0.31.")
+    assert [(one["bridge"], one["mac"]) for one in shown(pool, "vm", flask)["interfaces"]] == [("lab", mac)]
     screen.check()
 
 

@@ -14,8 +14,6 @@ const KEY = "ovm.columns";
 const nothing = () => html`<span class="none">–</span>`;
 /** @param {string} [text] */
 const words = (text) => (text ? html`<span title=${text}>${text}</span>` : nothing());
-/** @param {number} share */
-const flexible = (share) => `minmax(0, ${share}fr)`;
 
 /** @param {API.Machine} machine */
 function drawTags({ tags = {} }) {
@@ -40,28 +38,31 @@ const drawShare = (share) =>
  */
 export const machineColumns = ({ shareOf, isPast }) => [
   {
-    id: "name", title: "Name", width: "minmax(90px, 1.6fr)", sort: true,
+    id: "name", title: "Name", width: [100, 1.6], sort: true,
     draw: (machine, tabindex) => html`<a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>${machine.name}</a>`,
   },
-  { id: "status", title: "Status", width: flexible(1.4), sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  { id: "status", title: "Status", width: [96, 1.4], sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
   {
-    id: "address", title: "Address", width: flexible(1.3),
+    id: "address", title: "Address", width: [112, 1.3], rank: 1,
     draw: ({ addresses }) =>
       addresses?.length
         ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
         : nothing(),
   },
-  { id: "server", title: "Server", width: flexible(0.8), sort: true, draw: (machine) => words(machine.server) },
-  { id: "cpu", title: "CPU use", width: "78px", sort: true, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
-  { id: "cpus", title: "CPUs", width: "50px", sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
-  { id: "memory", title: "Memory", width: "70px", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
+  { id: "server", title: "Server", width: [64, 0.8], rank: 2, sort: true, draw: (machine) => words(machine.server) },
+  { id: "cpu", title: "CPU use", width: [78], rank: 3, sort: true, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
+  { id: "cpus", title: "CPUs", width: [50], rank: 5, sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
   {
-    id: "uptime", title: "Uptime", width: "68px", sort: true, kind: "number",
+    id: "memory", title: "Memory", width: [70], rank: 4, sort: true, kind: "number",
+    draw: (machine) => size(machine.requirements.memoryMiB),
+  },
+  {
+    id: "uptime", title: "Uptime", width: [68], rank: 6, sort: true, kind: "number",
     draw: (machine) =>
       machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : nothing(),
   },
-  { id: "owner", title: "Group or owner", width: flexible(1.1), sort: true, draw: (machine) => words(machine.group ?? machine.owner) },
-  { id: "tags", title: "Tags", width: flexible(1.6), draw: drawTags },
+  { id: "owner", title: "Group or owner", width: [112, 1.1], rank: 7, sort: true, draw: ({ group, owner }) => words(group ?? owner) },
+  { id: "tags", title: "Tags", width: [90, 1.6], rank: 8, draw: drawTags },
 ];
 
 /**
@@ -71,7 +72,7 @@ export const machineColumns = ({ shareOf, isPast }) => [
 export const actionColumn = (blockedReason) => ({
   id: "action",
   title: html`<span class="hidden">Action</span>`,
-  width: "138px",
+  width: [138],
   kind: "action",
   draw: (machine, tabindex) => {
     const kind = hasDisplay(machine) ? "display" : "console";
@@ -90,15 +91,14 @@ export const actionColumn = (blockedReason) => ({
   },
 });
 
-/** A small window has room for fewer columns. */
-const standard = () => ["status", "address", "server", "cpu", ...(window.innerWidth > 1100 ? ["memory", "tags"] : [])];
+const STANDARD = ["status", "address", "server", "cpu", "memory", "tags"];
 
 /**
  * The ids of the chosen columns, and a function that changes them. Undefined brings back the standard ones.
  * @returns {[string[], (ids?: string[]) => void]}
  */
 export function useChosenColumns() {
-  const read = () => localStorage.getItem(KEY)?.split(" ") ?? standard();
+  const read = () => localStorage.getItem(KEY)?.split(" ") ?? STANDARD;
   const [ids, setIds] = useState(read);
   const choose = (/** @type {string[]} */ next) => {
     if (next) localStorage.setItem(KEY, next.join(" "));
@@ -122,7 +122,7 @@ export function ColumnChoice({ columns, chosen, onChoose }) {
               <${Check} key=${id} label=${title} checked=${chosen.includes(id)} onChange=${() => toggle(id)} />
             `)}
           </div>
-          <p class="note">This browser keeps your choice.</p>
+          <p class="note">This browser keeps your choice. A narrow list leaves out some columns.</p>
         </div>
         <footer>
           <${Button} onClick=${() => onChoose()}>Standard columns<//>

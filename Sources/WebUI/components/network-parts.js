@@ -58,7 +58,9 @@ export const addressWish = (address, gateway) => ({
  * @param {{ network?: API.Network, bind: (name: "address" | "gateway") => object }} props
  */
 export function AddressFields({ network, bind }) {
-  const source = network ? (network.ranges.length ? "a free address of the range" : "DHCP") : "an address of the range, or DHCP";
+  const source = !network
+    ? "an address of the range, or DHCP"
+    : network.ranges.length ? "a free address of the range" : `DHCP, because ${network.name} has no range`;
   const example = network?.ranges.length ? "" : "10.0.0.7/24";
   const hasGateway = network?.ranges.some(({ gateway }) => gateway);
   return html`

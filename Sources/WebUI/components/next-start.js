@@ -31,6 +31,7 @@ export function NextStartNotice({ machine, detail, canAct }) {
   const lines = present && facts(detail.nextStart)
     .map(([word, value], index) => value !== present[index][1] && `${word}: ${present[index][1]} → ${value}`)
     .filter(Boolean);
+  const obstacle = detail?.nextStart?.obstacle;
   const send = () => request("PATCH", `/vms/${part(machine.name)}`, { body: { discardNextStart: true } });
   return html`
     <div class="advice next-start" role="status">
@@ -38,10 +39,11 @@ export function NextStartNotice({ machine, detail, canAct }) {
       <div>
         <strong>A change waits for the next start.</strong>
         ${lines && (lines.length ? lines : ["The vm.cfg changes."]).map((line) => html`<p key=${line}>${line}</p>`)}
+        ${obstacle && html`<p class="obstacle"><b>A reboot would not apply it now.</b> ${obstacle}</p>`}
       </div>
       ${canAct && html`
         <span>
-          ${allows(machine, "reboot") && html`
+          ${detail?.nextStart && !obstacle && allows(machine, "reboot") && html`
             <${Button} kind="small" icon="reboot" onClick=${() => attemptOn(machine, "reboot", { isOwnPage: true })}>Reboot now<//>
           `}
           <${Button} kind="small" onClick=${() => changeAtOnce(machine, "Discard", send)}>Discard<//>

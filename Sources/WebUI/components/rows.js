@@ -1,5 +1,5 @@
 // A table that draws only the rows in view. A pool can have 10,000 machines, and a whole table of them takes seconds.
-import { Component, html, useEffect, useLayoutEffect, useRef, useState } from "../base/preact.js";
+import { Component, html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../base/preact.js";
 import { blur } from "../base/route.js";
 import { Icon } from "./icon.js";
 
@@ -23,6 +23,35 @@ function useNarrow() {
   }, []);
   return isNarrow;
 }
+
+/** The box of a row, the gap between its cells, and its padding with the border, as in the style sheet. */
+const [BOX, GAP, EDGES] = [18, 16, 38];
+/** The width of the last table. So a new table draws the right columns at once. */
+let usualWidth = Infinity;
+
+/**
+ * The columns that have room in the table. On a phone, the style sheet chooses the cells.
+ * @param {Ref<HTMLElement>} table @param {Column<Listed>[]} all @param {boolean} hasBoxes @param {boolean} isNarrow
+ */
+function useFittingColumns(table, all, hasBoxes, isNarrow) {
+  const [width, setWidth] = useState(usualWidth);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([{ contentRect }]) => contentRect.width && setWidth((usualWidth = contentRect.width)));
+    observer.observe(table.current);
+    return () => observer.disconnect();
+  }, []);
+  let needed = all.reduce((sum, column) => sum + column.width[0] + GAP, EDGES + (hasBoxes ? BOX : -GAP));
+  const left = /** @type {Column<Listed>[]} */ ([]);
+  for (const column of all.filter(({ rank }) => rank).sort((a, b) => b.rank - a.rank)) {
+    if (isNarrow || needed <= width) break;
+    needed -= column.width[0] + GAP;
+    left.push(column);
+  }
+  return useMemo(() => all.filter((column) => !left.includes(column)), [all, left.length]);
+}
+
+/** @param {Column<Listed>} column */
+const trackOf = ({ width: [least, share] }) => (share ? `minmax(${least}px, ${share}fr)` : `${least}px`);
 
 /**
  * The first row to draw, and the one after the last.
@@ -161,7 +190,7 @@ class Row extends Component {
 export function Rows({
   label,
   items,
-  columns,
+  columns: allColumns,
   order,
   onOrder,
   selection,
@@ -173,7 +202,9 @@ export function Rows({
 }) {
   /** @type {Ref<HTMLElement>} */
   const body = useRef();
-  const height = useNarrow() ? narrowHeight : rowHeight;
+  const isNarrow = useNarrow();
+  const height = isNarrow ? narrowHeight : rowHeight;
+  const columns = useFittingColumns(body, allColumns, Boolean(selection), isNarrow);
   const [first, last] = useWindowOfRows(body, items.length, height);
   const [active, setActive] = useState(0);
   const lastClicked = useRef(0);
@@ -252,7 +283,7 @@ export function Rows({
   return html`
     <div
       class=${`rows ${layout} ${selection ? "selectable" : ""}`}
-      style=${columns[0].width && { "--columns": [...(selection ? ["18px"] : []), ...columns.map(({ width }) => width)].join(" ") }}
+      style=${{ "--columns": [...(selection ? [`${BOX}px`] : []), ...columns.map(trackOf)].join(" ") }}
       role="table"
       aria-label=${label}
       aria-rowcount=${items.length + 1}>

@@ -98,10 +98,10 @@ function Form({ machine, tags, view }) {
   }, []);
   const rules = view.list("rules");
   const former = valuesOf(machine, rules);
-  /** @type {Values} */
-  const values = { ...former, ...Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined)) };
-  const editing = { values, change };
   const plan = planOf(machine, former, changes, tags);
+  /** @type {Values} */
+  const values = { ...former, ...plan.maxima, ...Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined)) };
+  const editing = { values, change };
   const page = `/ui/vms/${part(machine.name)}`;
   const submit = (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();
@@ -116,11 +116,12 @@ function Form({ machine, tags, view }) {
   const isOn = isPlaced(machine);
   const restart = isOn ? "A change needs a restart." : undefined;
   const canGrow = isOn && machine.operations.includes("resize");
+  const follows = changes.maximumMemoryMiB === undefined && values.maximumMemoryMiB !== former.maximumMemoryMiB;
   const help = {
     name: machine.operations.includes("rename") ? "Rules follow it." : "It can change only while the machine is off.",
     memoryMiB: canGrow ? `Up to ${size(requirements.maximumMemoryMiB)} without a restart.` : restart,
     virtualCPUs: canGrow ? `Up to ${requirements.maximumVirtualCPUs} without a restart.` : restart,
-    maximumMemoryMiB: restart ?? "It can grow up to this while it runs.",
+    maximumMemoryMiB: follows ? "It follows the memory." : (restart ?? "It can grow up to this while it runs."),
     maximumVirtualCPUs: restart,
     bootOrder: restart,
   };
@@ -154,7 +155,7 @@ function Form({ machine, tags, view }) {
                   ...${ticked(values, change, "force")}
                 />
               `}
-              <${MaximumFields} required help=${help} ...${editing} />
+              <${MaximumFields} key=${Object.values(plan.maxima).join()} required help=${help} ...${editing} />
             </div>
           <//>
           <${Card} title="Tags">
@@ -173,6 +174,7 @@ function Form({ machine, tags, view }) {
               `}
               <${Check} label="It has a display" help=${restart} ...${ticked(values, change, "display")} />
               <${Field} label="After a crash" options=${Object.entries(CRASH_ACTIONS)} ...${bound(values, change, "onCrash")} />
+              <p class="note">Disks, CDs and networks are on the tab <a href=${`${page}?tab=devices`}>Devices</a>.</p>
             </div>
           <//>
           <${Card} title="Where and when it starts">

@@ -45,7 +45,7 @@ export function valuesOf(machine, rules) {
 
 /**
  * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect. `keys`: those of
- * the tags in the form.
+ * the tags in the form. `maxima`: those that the pool sets if the request names none.
  * @param {API.Machine} machine @param {Values} former @param {Values} changes @param {API.Tag[]} tags
  */
 export function planOf(machine, former, changes, tags) {
@@ -57,24 +57,33 @@ export function planOf(machine, former, changes, tags) {
   // A tag that somebody has removed and added again only changes its value.
   const differs = (/** @type {TagChange} */ { key, value }) => value !== valueOf(key) && (value !== null || !keys.includes(key));
   const all = { ...changes, tags: edits.filter(differs) };
-  const names = /** @type {Name[]} */ (Object.keys(WORDS))
-    .filter((name) => all[name] !== undefined && String(all[name]) !== String(former[name] ?? ""));
-  /** @type {Values} */
-  const changed = Object.fromEntries(names.map((name) => [name, all[name]]));
+  const { memoryMiB = former.memoryMiB, virtualCPUs = former.virtualCPUs } = changes;
   const present = machine.requirements;
   const isOn = isPlaced(machine);
   const canResize = machine.operations.includes("resize");
-  const losesMuch = isOn && canResize && former.memoryMiB === present.memoryMiB && changed.memoryMiB * 2 < present.memoryMiB;
+  const losesMuch = isOn && canResize && former.memoryMiB === present.memoryMiB && memoryMiB * 2 < present.memoryMiB;
   // A size that waits for the next start already continues to wait.
   const isWaiting = (/** @type {"memoryMiB" | "virtualCPUs"} */ name) => !canResize || former[name] !== present[name];
   /** @type {{ [name in Name]?: boolean }} */
   const needsRestart = {
-    memoryMiB: isWaiting("memoryMiB") || changed.memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
-    virtualCPUs: isWaiting("virtualCPUs") || changed.virtualCPUs > present.maximumVirtualCPUs,
+    memoryMiB: isWaiting("memoryMiB") || memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
+    virtualCPUs: isWaiting("virtualCPUs") || virtualCPUs > present.maximumVirtualCPUs,
     ...{ maximumMemoryMiB: true, maximumVirtualCPUs: true, bootOrder: true, display: true, firmware: true, os: true },
   };
+  // Spare memory can crash a guest that is not paravirtualized. So such a machine gets none by a smaller size.
+  const hasNoSpare = present.domainType !== "pv" && former.maximumMemoryMiB === former.memoryMiB;
+  const followsDown = hasNoSpare && (!isOn || needsRestart.memoryMiB || Boolean(machine.nextStart));
+  const maxima = {
+    maximumMemoryMiB: followsDown ? memoryMiB : Math.max(memoryMiB, former.maximumMemoryMiB),
+    maximumVirtualCPUs: Math.max(virtualCPUs, former.maximumVirtualCPUs),
+  };
+  const unasked = { ...former, ...maxima };
+  const names = /** @type {Name[]} */ (Object.keys(WORDS))
+    .filter((name) => all[name] !== undefined && String(all[name]) !== String(unasked[name] ?? ""));
+  /** @type {Values} */
+  const changed = Object.fromEntries(names.map((name) => [name, all[name]]));
   const later = names.filter((name) => isOn && needsRestart[name]);
-  return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch, keys };
+  return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch, keys, maxima };
 }
 
 /** @param {object} body */

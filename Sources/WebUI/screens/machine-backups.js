@@ -6,7 +6,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { size, withRemedy } from "../base/words.js";
 import { BACKUP_LOOKS, BackupList, BackupTasks } from "../components/backup-parts.js";
 import { Button, Card, Empty, ProblemBox, Time, useReading } from "../components/basics.js";
-import { Check, Field, FormDialog } from "../components/dialog.js";
+import { Check, Dialog, Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 
 /** @type {Record<API.BackupResult["reading"], string>} */
@@ -24,6 +24,15 @@ function BackUpDialog({ machine, onClose }) {
   const targets = value?.documents ?? [];
   const submit = (/** @type {Form} */ form) =>
     request("POST", `/vms/${part(machine.name)}/backups`, { body: { target: form.get("target") || undefined, freeze: form.has("freeze") } }).then(arrival);
+  if (value && !targets.length) return html`
+    <${Dialog} title=${`Back up ${machine.name}`} onClose=${onClose}>
+      <div class="fields"><p>The pool has no backup target. Add one first.</p></div>
+      <footer>
+        <${Button} onClick=${onClose}>Cancel<//>
+        <a class="button primary" href="/ui/backups?tab=targets" data-focus>Show the targets</a>
+      </footer>
+    <//>
+  `;
   return html`
     <${FormDialog} title=${`Back up ${machine.name}`} action="Back up" onClose=${onClose} onSubmit=${submit}>
       <p>The backup belongs to no plan, and stays until somebody deletes it.</p>

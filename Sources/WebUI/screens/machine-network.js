@@ -9,6 +9,7 @@ import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
 import { AddressFields, Notes, addressWish, describeRule, networkOption, usable, useNetworks } from "../components/network-parts.js";
+import { isPlaced } from "./edit-requests.js";
 
 /** @type {Record<API.MachineInterface["filter"], Look>} */
 const FILTERS = {
@@ -98,6 +99,33 @@ function ChangeDialog({ machine, entry, position, onClose }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, entry: API.MachineInterface, position: number, onClose: () => void }} props */
+function MoveDialog({ machine, entry, position, onClose }) {
+  const { value, problem } = useNetworks();
+  const networks = usable(value, useSession(), machine.group).filter(({ name }) => name !== entry.bridge);
+  const obstacle = isPlaced(machine)
+    ? "The machine must be off for this. You can also detach the interface and attach another one, but that has a new MAC address."
+    : value && !networks.length && `${machine.name} may use no other network.`;
+  const submit = (/** @type {Form} */ form) => {
+    const body = { network: form.get("network") };
+    return change(machine, "Move", () => request("PATCH", `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`, { body }));
+  };
+  return html`
+    <${FormDialog}
+      title=${`Move interface ${position} to another network`}
+      action="Move"
+      isDisabled=${!value || Boolean(obstacle)}
+      onClose=${onClose}
+      onSubmit=${submit}>
+      ${obstacle ? html`<${Notes} notes=${[obstacle]} />` : html`
+        <p>The interface leaves ${entry.bridge}, and keeps its MAC address. It gets its IP addresses as a new interface does.</p>
+        <${Field} label="Network" name="network" options=${networks.map(networkOption)} data-focus />
+      `}
+      <${ProblemBox} problem=${problem} />
+    <//>
+  `;
+}
+
 /** @param {Partial<API.MachineInterface>} entry */
 const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac }) => [
   addresses?.length && `${addresses.join(", ")}${gateways?.length ? `, gateway ${gateways.join(", ")}` : ""}`,
@@ -111,7 +139,7 @@ const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac }) 
  * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
  */
 export function Interfaces({ machine, detail, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ entry?: Partial<API.MachineInterface>, position?: number }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ Form: Function, entry?: Partial<API.MachineInterface>, position?: number }} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
   /** @type {Partial<API.MachineInterface>[]} */
   const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
@@ -123,8 +151,9 @@ export function Interfaces({ machine, detail, canAct }) {
     attempt("detach", [`interface ${position} from ${machine.name}`], send, { details });
   };
   const close = () => setDialog(null);
+  const attach = () => setDialog({ Form: AttachDialog });
   return html`
-    <${Card} title="Network" actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>Attach<//>`}>
+    <${Card} title="Network" actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${attach}>Attach<//>`}>
       <ul class="devices disks">
         ${interfaces.map((entry, position) => html`
           <li key=${position}>
@@ -136,7 +165,16 @@ export function Interfaces({ machine, detail, canAct }) {
             <span class="device-actions">
               ${entry.filter && html`<${Status} status=${FILTERS[entry.filter]} />`}
               ${canAct && !machine.locked && entry.filter && html`
-                <${IconButton} icon="edit" label=${`Change interface ${position}`} onClick=${() => setDialog({ entry, position })} />
+                <${IconButton}
+                  icon="edit"
+                  label=${`Change interface ${position}`}
+                  onClick=${() => setDialog({ Form: ChangeDialog, entry, position })}
+                />
+                <${IconButton}
+                  icon="migrate"
+                  label=${`Move interface ${position} to another network`}
+                  onClick=${() => setDialog({ Form: MoveDialog, entry, position })}
+                />
               `}
               ${canChange && entry.mac && html`
                 <${IconButton} icon="close" label=${`Detach interface ${position}`} onClick=${() => detach(entry, position)} />
@@ -146,7 +184,7 @@ export function Interfaces({ machine, detail, canAct }) {
         `)}
         ${!interfaces.length && html`<li class="note">No network</li>`}
       </ul>
-      ${dialog && html`<${dialog.entry ? ChangeDialog : AttachDialog} machine=${machine} ...${dialog} onClose=${close} />`}
+      ${dialog && html`<${dialog.Form} machine=${machine} ...${dialog} onClose=${close} />`}
     <//>
   `;
 }

@@ -192,7 +192,7 @@ export function MachineScreen({ name }) {
   const machine = view.named("machines", name);
   // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
   // whole document again after each change of the pool.
-  const followsPool = ["devices", "configuration"].includes(readRoute().query.get("tab") ?? "devices");
+  const followsPool = machine?.hasNextStart || ["devices", "configuration"].includes(readRoute().query.get("tab") ?? "devices");
   const { value: read } = useReading(
     async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
     `${name} ${view.isPast} ${machine?.requirements.diskPaths}`,

@@ -199,7 +199,7 @@ export function MachinesScreen() {
       </label>
       <div class="chips" role="group" aria-label="Status">
         <button type="button" aria-pressed=${!filter.status} onClick=${() => setQuery({ status: "" })}>
-          All <b>${digits(all.length)}</b>
+          All <b>${(view.isComplete || all.length > 0) && digits(all.length)}</b>
         </button>
         ${Object.entries(STATUSES)
           .filter(([id]) => counts[id] || filter.status === id)
@@ -246,6 +246,7 @@ export function MachinesScreen() {
         revision=${revision + version}
         selection=${canAct ? selection : undefined}
         onSelect=${setSelection}
+        narrowHeight=${76}
       />
     ` : (
       view.isComplete &&

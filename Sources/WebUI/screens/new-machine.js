@@ -17,7 +17,7 @@ import { PlacementPicture } from "../components/picture.js";
 import {
   BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
-import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
+import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial, obstaclesOf } from "./new-from-package.js";
 import { NONE, USUAL, create } from "./new-requests.js";
 
 /** @typedef {import("./new-requests.js").Values} Values */
@@ -282,7 +282,7 @@ function Form({ view, ways }) {
                   </p>
                 `}
               </div>
-              <${Notes} notes=${trial.isShown && !state.problem && trial.machine.obstacles} />
+              <${Notes} notes=${trial.isShown && !state.problem && obstaclesOf(trial.machine, values)} />
               <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
               <${ProblemBox} problem=${!state.problem && trial.problem} />
               <footer>

@@ -76,11 +76,15 @@ export function OwnMachinesScreen() {
     <//>
     <${Concerns} concerns=${concerns} view=${view} />
     <div class="columns wide-first">
-      <${Card} title=${count(machines.length, "machine")} actions=${html`<a class="more" href="/ui/vms">Show all</a>`}>
+      <${Card}
+        title=${view.isComplete ? count(machines.length, "machine") : "Machines"}
+        actions=${html`<a class="more" href="/ui/vms">Show all</a>`}>
         <ul class="devices own-machines">
           ${machines.slice(0, MOST_MACHINES).map((one) => html`<${OwnMachine} key=${one.id} machine=${one} canAct=${canAct} />`)}
         </ul>
-        ${!machines.length && html`<${Empty} icon="machines" title="No machines yet">The machines of your groups appear here too.<//>`}
+        ${!machines.length && (view.isComplete ? html`
+          <${Empty} icon="machines" title="No machines yet">The machines of your groups appear here too.<//>
+        ` : html`<div class="skeleton"></div>`)}
       <//>
       <div><${Quotas} view=${view} /></div>
     </div>

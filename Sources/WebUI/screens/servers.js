@@ -31,6 +31,7 @@ const Load = ({ server, field, free }) => html`
 const COLUMNS = [
   {
     id: "name",
+    width: [120, 1],
     title: "Name",
     draw: (server, tabindex) => html`
       <a href=${`/ui/servers/${part(server.name)}`} tabindex=${tabindex}>
@@ -38,20 +39,28 @@ const COLUMNS = [
       </a>
     `,
   },
-  { id: "status", title: "Status", draw: (server) => html`<${Status} status=${serverStatus(server.status)} />` },
-  { id: "machines", title: "Machines", kind: "number", draw: (server) => (server.roles.length ? digits(server.machineCount) : "Witness") },
+  { id: "status", title: "Status", width: [130, 1], draw: (server) => html`<${Status} status=${serverStatus(server.status)} />` },
+  {
+    id: "machines", title: "Machines", width: [80], rank: 2, kind: "number",
+    draw: (server) => (server.roles.length ? digits(server.machineCount) : "Witness"),
+  },
   {
     id: "memory",
+    width: [150, 1.5],
     title: "Memory",
     draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="memoryMiB" free=${size(server.free.memoryMiB)} />`,
   },
   {
     id: "cpus",
+    width: [150, 1.5],
+    rank: 3,
     title: "Virtual CPUs",
     draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
   },
   {
     id: "versions",
+    width: [120, 1.5],
+    rank: 1,
     title: "Versions",
     draw: (server) => html`
       <span class="phase">

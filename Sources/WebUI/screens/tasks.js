@@ -76,6 +76,7 @@ export function TasksScreen() {
   const columns = [
     {
       id: "name",
+      width: [130, 1.2],
       title: "Task",
       draw: (task, tabindex) => {
         const words = `${taskWord(task.kind)} ${task.target}`;
@@ -89,9 +90,10 @@ export function TasksScreen() {
         `;
       },
     },
-    { id: "status", title: "Status", draw: (task) => html`<${Status} status=${taskStatus(task.status)} />` },
+    { id: "status", title: "Status", width: [110], draw: (task) => html`<${Status} status=${taskStatus(task.status)} />` },
     {
       id: "cause",
+      width: [110, 2],
       title: "Result",
       draw: (task) =>
         isOpen(task) && task.progress ? html`
@@ -103,9 +105,11 @@ export function TasksScreen() {
           <span title=${withRemedy(task.cause, task.remedy)}>${withRemedy(task.cause, task.remedy)}</span>
         `,
     },
-    { id: "who", title: "By", draw: (task) => principalName(task.principal) },
+    { id: "who", title: "By", width: [90], rank: 2, draw: (task) => principalName(task.principal) },
     {
       id: "time",
+      width: [150],
+      rank: 1,
       title: "Started",
       draw: (task) => html`
         <span>
@@ -116,6 +120,7 @@ export function TasksScreen() {
     },
     {
       id: "action",
+      width: [80],
       title: html`<span class="hidden">Action</span>`,
       kind: "action",
       draw: (task) =>

@@ -77,5 +77,8 @@ type Column<Item> = {
   draw: (item: Item, tabindex: number) => Drawing;
   sort?: boolean;
   kind?: string;
-  width?: string;
+  /** The least width in pixels, and the share of the remaining room. */
+  width: [least: number, share?: number];
+  /** A list without room leaves out the columns with the highest numbers. A column without a number always stays. */
+  rank?: number;
 };
