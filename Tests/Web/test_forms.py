@@ -151,7 +151,7 @@ def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
             expect(field).to_have_value(text)
 
     pool.run("rule", "set", "theirs", "--add", "both01")
-    pool.run("vm", "tag", "set", "both01", "stage=3", "other=4")
+    pool.run("vm", "tag", "set", "both01", "stage=3")
     pool.run("vm", "set", "both01", "--preferred", second, "--vcpus", "3", "--memory", "128M")
     expect(processors).to_have_value("3")
     expect(memory).to_have_value("128 MiB")
@@ -160,7 +160,7 @@ def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
 
     expect(page.get_by_role("heading", name="both01", exact=True)).to_be_visible()
     assert sent.value.post_data_json == {"preferredServers": [second, third], "addRules": ["mine"], "removeRules": []}
-    assert shown(pool, "vm", "show", "both01")["tags"] == {"stage": "3", "other": "4"}
+    assert shown(pool, "vm", "show", "both01")["tags"] == {"stage": "3"}
     for rule in ("mine", "theirs"):
         pool.run("rule", "rm", rule)
     screen.check()
