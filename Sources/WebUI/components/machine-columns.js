@@ -38,12 +38,12 @@ const drawShare = (share) =>
  */
 export const machineColumns = ({ shareOf, isPast }) => [
   {
-    id: "name", title: "Name", width: [100, 1.6], sort: true,
+    id: "name", title: "Name", width: [96, 1.6], sort: true,
     draw: (machine, tabindex) => html`<a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>${machine.name}</a>`,
   },
-  { id: "status", title: "Status", width: [96, 1.4], sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  { id: "status", title: "Status", width: [90, 1.4], sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
   {
-    id: "address", title: "Address", width: [112, 1.3], rank: 1,
+    id: "address", title: "Address", width: [124, 1.3], rank: 1,
     draw: ({ addresses }) =>
       addresses?.length
         ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`

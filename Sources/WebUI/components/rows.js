@@ -24,8 +24,8 @@ function useNarrow() {
   return isNarrow;
 }
 
-/** The box of a row, the gap between its cells, and its padding with the border, as in the style sheet. */
-const [BOX, GAP, EDGES] = [18, 16, 38];
+/** The box of a row, the gap between its cells, and its padding, as in the style sheet. */
+const [BOX, GAP, EDGES] = [18, 16, 36];
 /** The width of the last table. So a new table draws the right columns at once. */
 let usualWidth = Infinity;
 
