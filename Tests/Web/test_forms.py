@@ -133,7 +133,7 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
 def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
     machines += ["both01", "both02", "both03"]
     for name in machines:
-        pool.run("vm", "create", "--file", "-", text=f'name = "{name}"\nmemory = 64\nmaxmem = 512\nmaxvcpus = 4\n')
+        pool.run("vm", "create", "--file", "-", text=f'name = "{name}"\nmemory = 64\nmaxmem = 512\nvcpus = 1\nmaxvcpus = 4\n')
     first, second, third = sorted(pool.servers)[:3]
     pool.run("vm", "set", "both01", "--preferred", first)
     pool.run("vm", "tag", "set", "both01", "stage=1")
