@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import sync_playwright
+from playwright.sync_api import expect, sync_playwright
 
 HERE = Path(__file__).parent
 PASSWORD = "a good password"
@@ -19,6 +19,8 @@ PASSWORD = "a good password"
 PAGES = ["--pages", os.path.abspath(os.environ["OVM_PAGES"])] if "OVM_PAGES" in os.environ else []
 # Chromium writes these itself when an answer is an error or a connection ends. Tests that provoke that allow them.
 PROVOKED = ("Failed to load resource", "net::ERR_", "WebSocket connection")
+# The other tests of `make test` use the same processors.
+expect.set_options(timeout=20000)
 
 
 class Pool:
@@ -135,7 +137,7 @@ class Screen:
 
     def __init__(self, context, address):
         self.page, self.address, self.messages = context.new_page(), address, []
-        self.page.set_default_timeout(15000)
+        self.page.set_default_timeout(30000)
         self.page.on("console", lambda message: self.messages.append(f"{message.type}: {message.text} {message.location['url']}"))
         self.page.on("pageerror", lambda error: self.messages.append(f"error: {error}"))
 
@@ -180,7 +182,7 @@ def halted(pool):
     eventually(lambda: "active" in pool.run("server", "show", names[0], isChecked=False), 30)
 
 
-def eventually(test, seconds=15):
+def eventually(test, seconds=30):
     """Waits for something that no element of a page shows."""
     end = time.monotonic() + seconds
     while not (value := test()):

@@ -83,6 +83,7 @@ struct NextStartRouteTests {
     @Test("a reboot leaves the change saved if the server has no room")
     func needsRoom() async throws {
         try await change(#""memoryMiB": 6000, "atNextStart": true"#)
+        #expect(try await machine().nextStart?.obstacle != nil)
         try await end(by: "reboot")
         try await observe(.running)
 
@@ -109,6 +110,33 @@ struct NextStartRouteTests {
 
         #expect(try answer.document(MachineDocument.self).configurationVersion == nil && !answer.text.contains("rgwbpxbb"))
         #expect(guess.status == 403)
+    }
+
+    @Test("an interface moves to another network only while the machine is off, and keeps its MAC address")
+    func movesInterface() async throws {
+        let (path, before) = ("/v1/vms/web01/interfaces/0", try await machine().requirements.interfaces)
+        #expect(try await scene.send("PATCH", path, #"{"network": "xenbr1"}"#).status == 409)
+        try await end(by: "stop")
+
+        #expect(try await scene.send("PATCH", path, #"{"network": "a,script=/bin/sh"}"#).status == 400)
+        #expect(try await [403, 404].contains(scene.send("PATCH", path, #"{"network": "xenbr1"}"#, as: "ulla").status))
+        let after = try await scene.send("PATCH", path, #"{"network": "xenbr1"}"#).document(MachineDocument.self).requirements.interfaces
+        #expect(after.map(\.mac) == before.map(\.mac) && after.map(\.bridge) == ["xenbr1", before[1].bridge])
+    }
+
+    @Test("a resize replaces the saved size, and keeps the present limit; Windows can be saved")
+    func afterResize() async throws {
+        try await end(by: "stop")
+        var text = try #require(try await machine().configuration)
+        text += "builder = 'hvm'\nmaxmem = 3072\n"
+        _ = try await scene.send("PATCH", "/v1/vms/web01", bytes: Array(try APIJSON.encode(ChangeMachineRequest(configuration: text))))
+        _ = try await scene.send("POST", "/v1/vms/web01/start")
+        try await observe(.running)
+        try await change(#""memoryMiB": 4000, "os": "windows", "atNextStart": true"#)
+        try await change(#""memoryMiB": 2048"#, status: 202)
+
+        let saved = try await machine().nextStart
+        #expect(saved?.memoryMiB == 2_048 && saved?.maximumMemoryMiB == 3_072 && saved?.configuration.contains("e1000") == true)
     }
 
     @Test("a saved change ends when it is discarded, or when nothing differs any more")

@@ -13,11 +13,7 @@ enum NextStartKeeper {
         switch change.nextStart {
         case .discard: return nil
         case .save(let wanted): return try approve(wanted, of: machine, state)
-        case nil:
-            // The next start must not undo a resize.
-            guard var saved = machine.nextStart else { return nil }
-            saved.requirements.resize(memory: change.memory, virtualCPUs: change.virtualCPUs, followsDown: true)
-            return saved
+        case nil: return machine.nextStart(afterResizeTo: change.memory, change.virtualCPUs)
         }
     }
 
@@ -69,28 +65,55 @@ enum NextStartKeeper {
             state.snapshots.work(of: machine.id) == nil
         else { return }
         do throws(Refused) {
-            guard let later = machine.afterNextStart else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
-            if machine.placement != nil {
-                try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
-                try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
-            }
+            let later = try result(for: machine, state)
             state.machines.store(later, at: state.appliedIndex)
             state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
         } catch {
             state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))
         }
     }
+
+    /// Returns the machine with its saved change, if that fits into its quota and on its server.
+    fileprivate static func result(for machine: VirtualMachine, _ state: PoolState) throws(Refused) -> VirtualMachine {
+        guard let later = machine.afterNextStart else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
+        guard machine.placement != nil else { return later }
+        try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
+        try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
+        return later
+    }
+}
+
+extension PoolView {
+    /// The reason why a reboot would not carry out the saved change of a machine now. Nil if there is none.
+    package func obstacleToNextStart(of machine: VirtualMachine) -> Message? {
+        guard machine.nextStart != nil else { return nil }
+        do throws(Refused) { _ = try NextStartKeeper.result(for: machine, state) } catch { return error.refusal.message }
+        return nil
+    }
 }
 
 extension VirtualMachine {
+    /// The saved change after a resize that takes effect at once. The next start must not undo that resize. Nil keeps a value.
+    package func nextStart(afterResizeTo memory: Mebibytes?, _ virtualCPUs: Int?) -> NextStart? {
+        guard var saved = nextStart else { return nil }
+        // A limit that has only grown with the saved size goes with that size.
+        if memory != nil, saved.requirements.maximumMemory == saved.requirements.memory {
+            saved.requirements.maximumMemory = min(saved.requirements.maximumMemory, requirements.maximumMemory)
+        }
+        saved.requirements.resize(memory: memory, virtualCPUs: virtualCPUs, followsDown: false)
+        return saved
+    }
+
     /// The machine with its saved change carried out. Nil if it has none, or if its present devices do not fit into the saved vm.cfg.
     package var afterNextStart: VirtualMachine? {
         guard let nextStart else { return nil }
         var changed = self
         do throws(DomainConfigurationError) {
-            let present = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings
+            var present = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings
             let saved = try DomainConfigurationText.parse(nextStart.configuration, file: "vm.cfg")
             var settings = saved.settings
+            // Windows gets other network cards.
+            if let system = settings.system, system != present.system { present.use(system) }
             (settings.disks, settings.interfaces) = (present.disks, present.interfaces)
             changed.configuration = try saved.text(with: settings)
             let result = try DomainConfigurationText.parse(changed.configuration, file: "vm.cfg").settings

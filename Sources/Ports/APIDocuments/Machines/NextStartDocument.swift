@@ -8,6 +8,7 @@ package struct NextStartDocument: APIObject {
     package var os: String?
     package var asksForDisplay: Bool
     package var configuration: String
+    package var obstacle: String?
 
     package static let schema = SchemaNotes(
         "NextStart", "The values that a virtual machine will have when its saved change has taken effect.",
@@ -21,6 +22,7 @@ package struct NextStartDocument: APIObject {
             Field("os", .guestSystem, "The operating system, if the vm.cfg names one."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC."),
             Field("configuration", "The vm.cfg text, with the present disks and interfaces."),
+            Field("obstacle", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
         ])
 
     package init(

@@ -24,6 +24,7 @@ package struct InterfaceSettingsRequest: APIObject {
 }
 
 package struct ChangeInterfaceRequest: APIObject {
+    package var network: String?
     package var addresses: [String]?
     package var gateways: [String]?
     package var addSharedAddresses: [String]?
@@ -34,6 +35,12 @@ package struct ChangeInterfaceRequest: APIObject {
         "ChangeInterface",
         "A change of the addresses of an interface. An absent value stays as it is.",
         [
+            Field(
+                "network", .networkName,
+                """
+                Moves the interface to this network. It keeps its MAC address, and gets addresses as a new interface does. Only without \
+                other fields, and only while the machine is off.
+                """),
             Field(
                 "addresses", .networkAddress, count: 0...2,
                 """

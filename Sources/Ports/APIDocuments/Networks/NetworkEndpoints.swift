@@ -65,7 +65,7 @@ package enum NetworkAPI {
 
     package static var changeInterface: Endpoint<ChangeInterfaceRequest, MachineDocument> {
         Endpoint(
-            .patch, "/v1/vms/{name}/interfaces/{interface}", "Changes the addresses of a network interface, or trusts it.",
+            .patch, "/v1/vms/{name}/interfaces/{interface}", "Changes the network or the addresses of an interface, or trusts it.",
             """
             The filter of a running guest follows within seconds, so the guest loses a former address at once. cloud-init sets a new \
             address at the next boot.

@@ -117,6 +117,9 @@ package enum MachineText {
         if request.protect != nil, let protection = machine.protection { changes.append(ProtectionText.line(of: protection)) }
         if let rules = request.addRules, !rules.isEmpty { changes.append("added to \(rules.joined(separator: ", "))") }
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
+        if request.memoryMiB != nil || request.virtualCPUs != nil, let saved = savedChange(of: machine) {
+            changes.append("its saved change has this size too (it has: \(saved))")
+        }
         let task = machine.task.map { " (task \($0) has not finished)" } ?? ""
         return TextTable.printable("\(machine.name): \(changes.joined(separator: ", "))\(task)") + "\n"
     }
@@ -136,7 +139,9 @@ package enum MachineText {
         if let firmware = later.firmware, firmware != machine.firmware { changes.append("firmware \(firmware)") }
         if let system = later.os, system != machine.os { changes.append("operating system \(system)") }
         if later.asksForDisplay != machine.asksForDisplay { changes.append("VNC \(later.asksForDisplay ? "on" : "off")") }
-        return changes.isEmpty ? "an edited vm.cfg" : changes.joined(separator: ", ")
+        let rest = later.configuration == machine.configuration ? "no difference any more" : "an edited vm.cfg"
+        let list = changes.isEmpty ? rest : changes.joined(separator: ", ")
+        return later.obstacle.map { "\(list). A reboot would not apply it now: \($0)" } ?? list
     }
 
     private static func configurationChanges(by request: ChangeMachineRequest, of machine: MachineDocument) -> [String] {

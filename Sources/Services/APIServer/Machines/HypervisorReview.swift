@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolMessages
 package import PoolModel
 import PoolStateMachine
 package import VMConfigFile
@@ -73,6 +74,7 @@ extension HypervisorReview {
             (document.asksForDisplay, document.bootOrder) = (configuration.settings.asksForDisplay, configuration.settings.boot)
             document.description = configuration.settings.oracle.summary.flatMap { $0.isEmpty ? nil : $0 }
             document.nextStart = NextStartDocument(machine)
+            document.nextStart?.obstacle = state.obstacleToNextStart(of: machine)?.shown.sentence
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
             warnings = self.warnings(for: configuration, of: machine, state)

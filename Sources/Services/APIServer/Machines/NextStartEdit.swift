@@ -12,7 +12,11 @@ struct NextStartEdit {
 
     init(_ wanted: ChangeMachineRequest, of machine: VirtualMachine, _ review: HypervisorReview) throws(APIRefusal) {
         let isDiscarded = wanted.discardNextStart == true
-        let saved = isDiscarded ? nil : machine.afterNextStart
+        var resized = machine
+        if wanted.atNextStart != true {
+            resized.nextStart = machine.nextStart(afterResizeTo: wanted.memoryMiB.map { Mebibytes($0) }, wanted.virtualCPUs)
+        }
+        let saved = isDiscarded ? nil : resized.afterNextStart
         var isSaving = wanted.atNextStart == true
         if case .off = machine.phase, saved == nil { isSaving = false }
         guard isSaving || saved != nil && wanted.changesConfiguration else {
@@ -32,7 +36,9 @@ struct NextStartEdit {
         let present = try ConfigurationEdit.presentSettings(of: machine)
         var settings = read.settings
         settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
-        guard settings.disks == present.disks, settings.interfaces == present.interfaces else {
+        var devices = present
+        if let system = settings.system, system != present.system { devices.use(system) }
+        guard settings.disks == devices.disks, settings.interfaces == devices.interfaces else {
             throw APIRefusal(.conflict, Message.changeCannotBeSaved(vm: machine.name))
         }
         guard !settings.buildsSameDomain(as: present) else {

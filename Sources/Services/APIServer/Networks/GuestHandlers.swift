@@ -19,20 +19,45 @@ struct GuestHandlers: Handlers {
 
     func changeInterface(_ request: APIRequest, _ wanted: ChangeInterfaceRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
         let text = request.parameter("interface")
-        let address = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
+        let (machine, position, address) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             let machine = try state.machine(atPath: request.parameter("name"))
             let known = machine.requirements.interfaces.compactMap(\.address)
             let position = text.utf8.count < 6 ? Int(text) : known.firstIndex { $0 == MACAddress(text)?.value }
             guard let position, known.indices.contains(position) else {
                 throw APIRefusal(PoolRefusal(.networkNotFound, .noSuchInterface(vm: machine.name, mac: APIRefusal.shown(text))))
             }
-            return known[position]
+            return (machine, position, known[position])
         }.document
-        return try await carryOut(.changeInterface(try NetworkValues.change(wanted, of: address)), request)
+        guard let network = wanted.network else {
+            return try await carryOut(.guest(.changeInterface(try NetworkValues.change(wanted, of: address))), request)
+        }
+        guard wanted.addresses == nil, wanted.gateways == nil, wanted.addSharedAddresses == nil, wanted.removeSharedAddresses == nil,
+            wanted.trusted == nil
+        else {
+            throw APIRefusal(
+                .badRequest, cause: "A new network cannot be combined with other changes.", remedy: "Change the network first.")
+        }
+        return try await carryOut(.change(MachineChange(configuration: try move(position, of: machine, to: network))), request)
+    }
+
+    /// Returns the vm.cfg with another network for one interface.
+    private func move(_ position: Int, of machine: VirtualMachine, to network: String) throws(APIRefusal) -> ConfigurationChange {
+        guard NameRule.accepts(network, longest: 64) else { throw .badValue("network", network, expected: "the name of a network") }
+        let present = try ConfigurationEdit.presentConfiguration(of: machine)
+        var settings = present.settings
+        guard case .off = machine.phase, settings.interfaces.indices.contains(position) else {
+            throw APIRefusal(
+                .conflict, cause: "An interface can move to another network only while its virtual machine is off.",
+                remedy: RemedyDocument(
+                    "Stop the machine first", command: "vm stop \(machine.name)", action: "vm-stop", target: machine.name.text))
+        }
+        (settings.interfaces[position].bridge, settings.interfaces[position].vlan) = (network, nil)
+        let text = try ConfigurationEdit.edited { [settings] () throws(DomainConfigurationError) in try present.text(with: settings) }
+        return try ConfigurationEdit.change(ChangeMachineRequest(configuration: text), of: machine, api.review).change
     }
 
     func changeFirewall(_ request: APIRequest, _ wanted: ChangeFirewallRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        try await carryOut(.changeFirewall(try NetworkValues.change(wanted)), request)
+        try await carryOut(.guest(.changeFirewall(try NetworkValues.change(wanted))), request)
     }
 
     func changeCloudInit(_ request: APIRequest, _ wanted: CloudInitRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
@@ -42,15 +67,15 @@ struct GuestHandlers: Handlers {
             try state.machine(atPath: request.parameter("name")).cloudInit == nil ? state.keys(of: caller) : nil
         }.document
         change.keys = change.keys ?? usual
-        return try await carryOut(.changeCloudInit(change), request)
+        return try await carryOut(.guest(.changeCloudInit(change)), request)
     }
 
     func removeCloudInit(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        try await carryOut(.changeCloudInit(nil), request)
+        try await carryOut(.guest(.changeCloudInit(nil)), request)
     }
 
-    private func carryOut(_ wanted: GuestRequest, _ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        try await writes.write(.machine(try References.machine(request), .guest(wanted)), for: request) { state, _ throws(APIRefusal) in
+    private func carryOut(_ wanted: MachineRequest, _ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
+        try await writes.write(.machine(try References.machine(request), wanted), for: request) { state, _ throws(APIRefusal) in
             api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
         }
     }

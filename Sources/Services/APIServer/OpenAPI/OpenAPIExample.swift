@@ -77,7 +77,7 @@ enum OpenAPIExample {
         "CreateMachine.interfaces", "CreateMachine.noCloudInit", "CloneMachine.interfaces", "CloneMachine.noCloudInit", "Machine.notes",
         "MachineCreated.notes", "AttachInterface.settings", "ChangeFirewall.remove", "ChangeFirewall.clear", "ChangeKeys.remove",
         "NetworkSettings.removeGroups", "ChangeInterface.removeSharedAddresses", "Network.warnings", "NetworkServer.cause",
-        "NetworkProbeResult.cause", "ChangeInterface.trusted",
+        "NetworkProbeResult.cause", "ChangeInterface.trusted", "ChangeInterface.network", "NextStart.obstacle",
         "CreateMachine.start", "Repository.task", "CreateRepository.thinPool", "Volume.cause",
         "Volume.task", "Volume.uploadTo", "Volume.template", "Volume.contents", "Volume.sha256", "CreateVolume.copyOf",
         "CreateVolume.url", "CreateVolume.sha256", "CreateVolume.upload", "CreateVolume.importFrom", "CreateVolume.member",

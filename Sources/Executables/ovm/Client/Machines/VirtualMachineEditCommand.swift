@@ -48,7 +48,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             let machine = try await client.machine(name)
             let former = (atNextStart ? machine.nextStart?.configuration : nil) ?? machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)
-            let draft = Draft(machine: name, path: path, version: basedOn ?? machine.configurationVersion)
+            let draft = Draft(machine: name, path: path, version: basedOn ?? machine.configurationVersion, isForNextStart: atNextStart)
             guard draft.version == machine.configurationVersion else { throw draft.reportConflict() }
             guard editor.edit(path) else {
                 Console.complain("The editor `\(editor.command)` failed, so nothing was changed. Set EDITOR to another editor.")
@@ -90,10 +90,11 @@ private struct Draft {
     let path: String
     /// The version of the vm.cfg with which the edit began.
     let version: String?
+    let isForNextStart: Bool
 
     /// Prints where the text is, and the command that continues with it.
     func explain() {
-        let basis = version.map { " --based-on \($0)" } ?? ""
+        let basis = (version.map { " --based-on \($0)" } ?? "") + (isForNextStart ? " --at-next-start" : "")
         Console.note("Your edits are saved in \(path).\nTo continue editing: ovm vm edit \(machine) --file \(path)\(basis)\n")
     }
 

@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm vm nic set`
 struct InterfaceSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Change the addresses of a network interface, or trust it.",
+        commandName: "set", abstract: "Change the network or the addresses of an interface, or trust it.",
         discussion: """
             A guest can send only from the addresses of its interface. A running guest loses a former address within seconds. cloud-init \
             sets the new one at the next boot.
@@ -13,6 +13,7 @@ struct InterfaceSetCommand: AsyncParsableCommand {
             `--ip auto` takes an address from each range of the network. Without a range, the guest then uses DHCP. --also-ip allows a \
             further address, which two machines can share for a failover. --trusted is for routers and DHCP servers.
 
+              ovm vm nic set web01 0 --network office
               ovm vm nic set web01 0 --ip 10.0.20.60
               ovm vm nic set web01 0 --also-ip 10.0.20.99
               ovm vm nic set router 1 --trusted
@@ -23,6 +24,9 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
     @Argument(help: ArgumentHelp("The MAC address, or the number of the interface, counted from 0.", valueName: "mac-or-index"))
     var interface: String
+    @Option(
+        help: ArgumentHelp("Move the interface to this network, while the machine is off. It keeps its MAC address.", valueName: "name"))
+    var network: String?
     @Option(help: ArgumentHelp("The new address, one for each IP version, or `auto`.", valueName: "address[/prefix]"))
     var ip: [NameListArgument] = []
     @Option(help: ArgumentHelp("The router for --ip.", valueName: "address")) var gateway: [NameListArgument] = []
@@ -33,8 +37,8 @@ struct InterfaceSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard !ip.isEmpty || gateway.isEmpty else { throw ValidationError("--gateway needs --ip. You can repeat the present address.") }
-        guard !ip.isEmpty || !alsoIp.isEmpty || !removeIp.isEmpty || trusted != nil else {
-            throw ValidationError("Nothing to change. Add --ip, --also-ip, --remove-ip, --trusted or --no-trusted.")
+        guard !ip.isEmpty || !alsoIp.isEmpty || !removeIp.isEmpty || trusted != nil || network != nil else {
+            throw ValidationError("Nothing to change. Add --network, --ip, --also-ip, --remove-ip, --trusted or --no-trusted.")
         }
     }
 
@@ -42,7 +46,7 @@ struct InterfaceSetCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             var request = ChangeInterfaceRequest()
             (request.addresses, request.gateways, request.trusted) = (ip.values(none: "auto"), gateway.names, trusted)
-            (request.addSharedAddresses, request.removeSharedAddresses) = (alsoIp.names, removeIp.names)
+            (request.addSharedAddresses, request.removeSharedAddresses, request.network) = (alsoIp.names, removeIp.names, network)
             let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
             try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
             guard !ip.isEmpty, machine.server != nil else { return }
