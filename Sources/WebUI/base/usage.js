@@ -68,7 +68,7 @@ export function useProcessorShares(isMeasured) {
     const controller = new AbortController();
     // The first rows come first. After a failure, the former values stay until the next answer.
     const timer = setTimeout(async () => {
-      const answer = await get("/usage/machines", { wholePool: true }, controller.signal).catch(() => {});
+      const answer = await get("/usage/machines", { wholePool: "true" }, controller.signal).catch(() => {});
       if (!answer) return;
       permilles.clear();
       for (const { id, processorsPermille } of answer.machines) permilles.set(id, processorsPermille);
