@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from conftest import PASSWORD, Screen
+from conftest import PASSWORD, Screen, eventually
 from test_groups import log_in_by_hand
 from test_screens import findings
 
@@ -68,6 +68,8 @@ def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool,
     screen = tab()
     page = screen.open()
     card = page.locator(".concern", has_text=server)
+    # Another test may have halted this server. Its alert ends only after a while.
+    eventually(lambda: server not in pool.run("alert", "ls"), 180)
 
     def fail():
         for _ in range(20):

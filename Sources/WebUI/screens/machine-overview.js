@@ -70,7 +70,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
             ["Saved state", machine.savedState && (machine.savedState.sharedRoot ?? `on ${machine.savedState.server}`)],
           ]}
         />
-        <div class="labels">
+        <div class="tag-list">
           ${tags.map(([key, value]) => html`
             <a key=${key} class="label" href=${`/ui/vms?tag=${part(key)}${value ? part(`=${value}`) : ""}`}><b>${key}</b> ${value}</a>
           `)}
