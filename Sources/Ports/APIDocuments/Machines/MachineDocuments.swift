@@ -82,7 +82,7 @@ package struct MachineDocument: PageElement {
                 "configurationVersion",
                 """
                 Identifies the configuration. Send it with a new vm.cfg, so that a change in the meantime is not lost. Only in the answer \
-                about a single machine.
+                about a single machine, and only for callers who may change it.
                 """),
             Field(
                 "warnings",

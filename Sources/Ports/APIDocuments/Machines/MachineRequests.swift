@@ -143,7 +143,8 @@ package struct ChangeMachineRequest: APIObject {
     package var discardNextStart: Bool?
 
     package static let schema = SchemaNotes(
-        "ChangeMachine", "A change of a virtual machine. Absent values stay unchanged.",
+        "ChangeMachine",
+        "A change of a virtual machine. Absent values stay unchanged. `atNextStart` can save most values that need it to be off.",
         [
             Field("name", .newMachineName, "The new name. Only while the machine is powered off."),
             Field("memoryMiB", .memory, "The new memory."),
