@@ -59,8 +59,13 @@ package struct HolderMemory: Hashable, Sendable {
         configuration = reader.optional { $0.configuration() }
         leaseEnd = reader.optional { $0.time() }
         ended = reader.optional { $0.session() }
-        (hasOldLease, isReleased, mustReboot, isArmed) = (reader.flag(), reader.flag(), reader.flag(), reader.flag())
-        (isFrozen, mayBeBarred, mayHoldWrites) = (reader.flag(), reader.flag(), reader.flag())
+        hasOldLease = reader.flag()
+        isReleased = reader.flag()
+        mustReboot = reader.flag()
+        isArmed = reader.flag()
+        isFrozen = reader.flag()
+        mayBeBarred = reader.flag()
+        mayHoldWrites = reader.flag()
         nextTimer = reader.number(upTo: 1)
         freezeCount = reader.word()
         beatCounter = reader.word()

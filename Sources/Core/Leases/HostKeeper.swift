@@ -63,11 +63,18 @@ struct HostKeeper: Sendable {
     }
 
     mutating func leaseEnded(_ memory: inout HolderMemory) {
-        (timerEnds, isGuarded, wasSafe, hasWarned, areJobsStopped, writes, retryAt) = ([nil, nil], false, false, false, false, nil, nil)
+        timerEnds = [nil, nil]
+        isGuarded = false
+        wasSafe = false
+        hasWarned = false
+        areJobsStopped = false
+        writes = nil
+        retryAt = nil
         pending?.leaseEnd = nil
         listAgain()
         guard memory.isArmed, !memory.isFrozen else { return }
-        (memory.isFrozen, mayMissPauses) = (true, false)
+        memory.isFrozen = true
+        mayMissPauses = false
         memory.freezeCount &+= 1
     }
 
@@ -78,7 +85,8 @@ struct HostKeeper: Sendable {
         -> HolderEffect?
     {
         if let time = retryAt, now.remaining(until: time) <= .zero {
-            (retryAt, hasBarFailed) = (nil, false)
+            retryAt = nil
+            hasBarFailed = false
             if memory.mayHoldWrites, !wasSafe { writes = nil }
         }
         guard pending == nil, !hasExited else { return nil }
@@ -98,9 +106,23 @@ struct HostKeeper: Sendable {
             if memory.isArmed { effects.append(.notice(.leftArmed)) }
             return .exit
         }
+        checkRules(before: call, memory)
         if call == .reboot { effects.append(.notice(.rebooting)) }
         pending = (call, now, memory.leaseEnd)
         return .call(call)
+    }
+
+    /// Checks the rules of DESIGN.md for the calls that could let a machine run twice. If the holder ends here, the watchdog stays armed.
+    private func checkRules(before call: HostCall, _ memory: HolderMemory) {
+        let areTimersRight = memory.leaseEnd != nil && timerEnds.allSatisfy { $0 == memory.leaseEnd }
+        switch call {
+        case .unpause: precondition(areTimersRight && !memory.mayBeBarred, "a thaw before the lease, the timers and the storage are back")
+        case .setBar(false): precondition(areTimersRight || !memory.mayHoldWrites, "the bar would let a write pass without a lease")
+        case .setTimer: precondition(memory.leaseEnd != nil || isSafe(memory), "the watchdog is fed without a lease or a whole freeze")
+        case .stopTimer(1): precondition(protected?.isEmpty == true, "the watchdog is disarmed beside a protected domain")
+        case .pause, .setBar(true): precondition(memory.isFrozen && memory.leaseEnd == nil, "a freeze under a valid lease")
+        case .stopTimer, .listDomains, .stopStorageJobs, .findUnfinishedWrites, .reboot: break
+        }
     }
 
     private mutating func run(_ memory: inout HolderMemory, _ now: LeaseTime, _ effects: inout [HolderEffect]) -> HostCall? {
@@ -108,7 +130,9 @@ struct HostKeeper: Sendable {
         let isNeeded = configuration.needsLease && (!isStopping || configuration.hasStorageJobs)
         if !memory.isArmed {
             guard isNeeded, !isStopping else { return nil }
-            (memory.isArmed, timerEnds, isGuarded) = (true, [nil, nil], false)
+            memory.isArmed = true
+            timerEnds = [nil, nil]
+            isGuarded = false
             effects.append(.notice(.armed))
         }
         // A thaw begins only when both timers are right.
@@ -123,7 +147,8 @@ struct HostKeeper: Sendable {
     }
 
     private mutating func thaw(_ memory: inout HolderMemory, _ effects: inout [HolderEffect]) -> HostCall? {
-        (wasSafe, writes) = (false, nil)
+        wasSafe = false
+        writes = nil
         if memory.mayBeBarred { return .setBar(false) }
         // The pause is forgotten first. A holder that is killed here leaves one pause too many, never one too few.
         if let last = memory.pauses.popLast() {
@@ -132,7 +157,9 @@ struct HostKeeper: Sendable {
         }
         // Xen does not tell how many pauses a domain has. It refuses the call when none is left.
         if mayMissPauses, let domain = memory.stoppedDomains.last { return .unpause(domain: domain) }
-        (memory.isFrozen, memory.mayHoldWrites, memory.stoppedDomains) = (false, false, [])
+        memory.isFrozen = false
+        memory.mayHoldWrites = false
+        memory.stoppedDomains = []
         effects.append(.notice(.thawed))
         return nil
     }
@@ -144,13 +171,17 @@ struct HostKeeper: Sendable {
         // Each domain gets its first pause before any gets its second.
         for count in 1...Self.pausesOfDomain {
             if let domain = protected.first(where: { memory.pauses(of: $0.domain) < count }) {
-                (wasSafe, writes, memory.mayHoldWrites) = (false, nil, true)
+                wasSafe = false
+                writes = nil
+                memory.mayHoldWrites = true
                 if domain.canRun, !memory.stoppedDomains.contains(domain.domain) { memory.stoppedDomains.append(domain.domain) }
                 return .pause(domain: domain.domain)
             }
         }
         if memory.configuration?.hasStorageJobs == true, !areJobsStopped {
-            (wasSafe, writes, memory.mayHoldWrites) = (false, nil, true)
+            wasSafe = false
+            writes = nil
+            memory.mayHoldWrites = true
             return retryAt == nil ? .stopStorageJobs : nil
         }
         if memory.mayHoldWrites {
@@ -171,7 +202,8 @@ struct HostKeeper: Sendable {
             }
         }
         if !wasSafe {
-            (wasSafe, feedsDue) = (true, 2)
+            wasSafe = true
+            feedsDue = 2
             effects.append(.notice(.frozen(domains: protected.count)))
         }
         guard retryAt == nil else { return nil }
@@ -200,8 +232,12 @@ struct HostKeeper: Sendable {
             if !timerEnds.contains(nil) { isGuarded = true }
         case (.stopTimer(1), .done): timersStopped = 1
         case (.stopTimer, .done):
-            (timersStopped, isGuarded, wasSafe) = (0, false, false)
-            (memory.isArmed, memory.isFrozen, memory.pauses) = (false, false, [])
+            timersStopped = 0
+            isGuarded = false
+            wasSafe = false
+            memory.isArmed = false
+            memory.isFrozen = false
+            memory.pauses = []
             effects.append(.notice(.disarmed))
         case (.listDomains, .domains(let domains)): listed(domains, &memory)
         case (.pause(let domain), _):
@@ -214,7 +250,10 @@ struct HostKeeper: Sendable {
             memory.pauses.removeAll { $0.domain == domain }
             memory.pauses.append(HolderMemory.Pauses(domain: domain, count: count))
         case (.unpause(let domain), _): if answer != .done { memory.stoppedDomains.removeAll { $0 == domain } }
-        case (.setBar(let isOn), .done): (isBarred, memory.mayBeBarred, writes) = (isOn, isOn, nil)
+        case (.setBar(let isOn), .done):
+            isBarred = isOn
+            memory.mayBeBarred = isOn
+            writes = nil
         case (.stopStorageJobs, .done): areJobsStopped = true
         case (.findUnfinishedWrites, .writes(let found)):
             // A thaw has not begun meanwhile, as it needs calls.
@@ -223,7 +262,10 @@ struct HostKeeper: Sendable {
             if found == .none, memory.mayHoldWrites { writes = nil }
         default:
             if case .setTimer = call { hasTimerFailed = true }
-            if case .setBar = call { (isBarred, hasBarFailed) = (false, true) }
+            if case .setBar = call {
+                isBarred = false
+                hasBarFailed = true
+            }
             if call == .findUnfinishedWrites { writes = .unbarrable }
             retryAt = now + (call == .reboot ? LeaseTiming.interval : Self.retryDelay)
         }

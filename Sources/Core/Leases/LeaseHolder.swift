@@ -59,9 +59,12 @@ package struct LeaseHolder: Sendable {
             mustTell = true
         case .hostAnswered(let answer): host.receive(answer, &memory, at: now, &effects)
         case .beatEnded(let result): beatEnded(result, now, &effects)
-        case .hostRead(let watchdog, let network): (hasWatchdog, hasGuestNetwork) = (watchdog, network)
+        case .hostRead(let watchdog, let network):
+            hasWatchdog = watchdog
+            hasGuestNetwork = network
         case .stop: host.beginStop()
         }
+        precondition(memory.leaseEnd.map { now.remaining(until: $0) > .zero } ?? true, "a lease outlived its end")
         let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: writing != nil, at: now, &effects)
         if action != .exit, let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
         tell(always: mustTell, isRound: isRound, now, &effects)
@@ -92,10 +95,12 @@ package struct LeaseHolder: Sendable {
     private mutating func renewWithoutMaster(_ now: LeaseTime) {
         guard let configuration = memory.configuration, !isSessionEnded, !memory.mustReboot else { return }
         guard memory.isReleased || (configuration.terms == nil && memory.isArmed) else { return }
-        extend(to: now + memory.timing.lease)
+        extend(to: now + memory.timing.lease, at: now)
     }
 
-    private mutating func extend(to end: LeaseTime) {
+    private mutating func extend(to end: LeaseTime, at now: LeaseTime) {
+        // The master's wait rests on this limit.
+        precondition(now.remaining(until: end) <= memory.timing.lease, "a renewal reaches further than one lease")
         memory.leaseEnd = memory.leaseEnd?.later(end) ?? end
         barDelay = nil
     }
@@ -108,8 +113,11 @@ package struct LeaseHolder: Sendable {
             let end = stamp + memory.timing.lease
             guard answered == session, terms == digest, !isSessionEnded, !memory.mustReboot else { return }
             guard stamp.remaining(until: now) >= .zero, now.remaining(until: end) > .zero else { return }
-            if memory.hasOldLease { (memory.leaseEnd, memory.hasOldLease) = (nil, false) }
-            extend(to: end)
+            if memory.hasOldLease {
+                memory.leaseEnd = nil
+                memory.hasOldLease = false
+            }
+            extend(to: end, at: now)
         case .check: break
         case .end(let ended): end(ended, &effects)
         case .released(let released):
@@ -123,12 +131,19 @@ package struct LeaseHolder: Sendable {
         if let old, old.owner.pool != new.owner.pool || old.owner.server != new.owner.server {
             // The server has joined a pool again. Its old domains remain under the old lease.
             guard !memory.isArmed else { return }
-            (memory.leaseEnd, memory.ended, memory.isReleased, endedBeat, confirmed) = (nil, nil, false, nil, .zero)
+            memory.leaseEnd = nil
+            memory.ended = nil
+            memory.isReleased = false
+            endedBeat = nil
+            confirmed = .zero
         } else if let old, old.owner == new.owner, new.asOf < old.asOf || new.session < old.session {
             return
         }
         memory.configuration = new
-        if new.session != old?.session, memory.isReleased { (memory.isReleased, memory.hasOldLease) = (false, memory.leaseEnd != nil) }
+        if new.session != old?.session, memory.isReleased {
+            memory.isReleased = false
+            memory.hasOldLease = memory.leaseEnd != nil
+        }
         if new.terms != old?.terms || new.owner != old?.owner {
             digest = new.terms?.digest
             lastBeat = nil
@@ -138,7 +153,8 @@ package struct LeaseHolder: Sendable {
         if let fenced = new.fenced, fenced != old?.fenced {
             // FENCED uses up the next session number too.
             end(fenced.next, &effects)
-            (barDelay, endedBeat) = (nil, (fenced.next, true))
+            barDelay = nil
+            endedBeat = (fenced.next, true)
         }
         if new.terms == nil { renewWithoutMaster(now) }
         if new.needsLease != old?.needsLease || new.unprotected != old?.unprotected { host.listAgain() }
@@ -172,6 +188,7 @@ package struct LeaseHolder: Sendable {
             owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter,
             terms: digest,
             logIndex: configuration.logIndex, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+        precondition(beat.isEnded || memory.leaseEnd != nil, "a beat without a lease")
         writing = (beat, now)
         return .beat(beat, place: place, slot: slot)
     }
@@ -181,12 +198,15 @@ package struct LeaseHolder: Sendable {
         writing = nil
         guard case .written(let order) = result, beat.terms == digest, beat.owner == memory.configuration?.owner else { return }
         lastBeat = now
-        if beat.isEnded { (endedBeat, barDelay) = ((beat.session, true), nil) }
+        if beat.isEnded {
+            endedBeat = (beat.session, true)
+            barDelay = nil
+        }
         if let order, order.owner == beat.owner, order.session >= session {
             if order.isDeclaredDead { memory.mustReboot = true }
             end(order.session, &effects)
         } else if memory.leaseEnd != nil, !beat.isEnded {
-            extend(to: began + memory.timing.lease)
+            extend(to: began + memory.timing.lease, at: now)
         }
     }
 
@@ -213,6 +233,8 @@ package struct LeaseHolder: Sendable {
         status.isArmed = memory.isArmed
         status.seesSlots = lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } ?? false
         status.hasGuestNetwork = hasGuestNetwork
+        precondition(!mayRun || (status.isLeaseValid && status.isArmed && !status.isFrozen), "guests may run without a guarded lease")
+        precondition(!mayRun || !(status.isEnded || status.mayDestroy), "guests may run in a session that has ended")
         guard always || status != told else { return }
         status.stamp = now
         told = status

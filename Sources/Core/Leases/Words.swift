@@ -102,12 +102,15 @@ struct WordReader {
     }
 
     mutating func owner() -> SlotOwner {
-        let (pool, generation, server) = (identifier(), PoolGeneration(word()), word())
+        let pool = identifier()
+        let generation = PoolGeneration(word())
+        let server = word()
         return SlotOwner(pool: pool, generation: generation, server: ServerID(server > 0 ? server : refuse(1)))
     }
 
     mutating func terms() -> LeaseTerms {
-        let (since, length) = (index(), number(upTo: LeaseProfile.range.upperBound))
+        let since = index()
+        let length = number(upTo: LeaseProfile.range.upperBound)
         var slots: SlotPlace?
         switch number(upTo: 2) {
         case 1:

@@ -68,7 +68,10 @@ struct FenceJudge: Sendable {
     /// Notes that the master appends a server's confirmation of its holder. The holder may have begun a lease just before.
     mutating func confirming(_ id: ServerID, at now: MonotonicInstant) { watches[id]?.answeredAt = now }
 
-    mutating func fenceAppended(for id: ServerID, at index: LogIndex) { appended[id] = index }
+    mutating func fenceAppended(for id: ServerID, at index: LogIndex) {
+        precondition(index > appended[id] ?? .zero, "FENCED at \(index) is not after the former one")
+        appended[id] = index
+    }
 
     /// A server that `ovm pool recover` has left out may get its lease from a master of the former generation.
     private func isOpenToFencing(_ server: Server, _ state: PoolState) -> Bool {
@@ -122,6 +125,7 @@ struct FenceJudge: Sendable {
             verdict.next = min(verdict.next ?? end, end)
             return false
         }
+        precondition(now - watch.answeredAt >= terms.timing.wait, "a lease counts as ended before the wait after its last answer")
         guard server.lease.order != nil || !state.protectedMachines(on: server.id).isEmpty else { return false }
         guard let place = terms.slots else { return true }
         if slots.hasRead(since: end), Self.isWritten(slots.content(of: server.lease.slot), by: server, own) { return true }
