@@ -15,8 +15,12 @@ struct FailoverScheduleTests {
             NewServer(
                 name: try #require(ServerName("second")), peerAddress: "b:1", apiAddress: "b:2", roles: .all, key: try AgentScene.digest(9),
                 storage: UniqueIdentifier(high: 9, low: 9)))
-        (second.session, second.isSessionOpen, second.facts) = (first.session, true, first.facts)
-        (parts.servers, parts.nextServer, parts.nextMachine) = ([first, second], 3, UInt64(machines.count + 1))
+        second.session = first.session
+        second.isSessionOpen = true
+        second.facts = first.facts
+        parts.servers = [first, second]
+        parts.nextServer = 3
+        parts.nextMachine = UInt64(machines.count + 1)
         for (number, machine) in zip(UInt64(1)..., machines) {
             let definition = MachineDefinition(
                 name: try #require(VirtualMachineName("vm\(number)")), uuid: UniqueIdentifier(high: 6, low: number), configuration: "",

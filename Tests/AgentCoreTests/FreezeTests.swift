@@ -43,11 +43,19 @@ struct FreezeTests {
         let machine = try scene.start(on: server)
         try scene.start(on: server, .off)
         let changed = try scene.state().machines[machine]?.changedAt
-        for each in scene.servers { (each.hasNetwork, each.writesSlots, each.readsSlots) = (false, false, false) }
+        for each in scene.servers {
+            each.hasNetwork = false
+            each.writesSlots = false
+            each.readsSlots = false
+        }
         scene.elapse(.seconds(10))
         #expect(server.guests.map { $0.pauses > 0 } == [true, false])
 
-        for each in scene.servers { (each.hasNetwork, each.writesSlots, each.readsSlots) = (true, true, true) }
+        for each in scene.servers {
+            each.hasNetwork = true
+            each.writesSlots = true
+            each.readsSlots = true
+        }
         scene.elapse(.seconds(9))
         #expect(server.running == 2 && scene.fences.isEmpty)
         #expect(try scene.state().machines[machine]?.changedAt == changed)
@@ -59,7 +67,9 @@ struct FreezeTests {
         let server = scene.followers()[0]
         try scene.start(on: server)
         let unprotected = try scene.start(on: server, .off)
-        (server.hasNetwork, server.writesSlots, server.writes) = (false, false, hasWrites ? .barrable : .none)
+        server.hasNetwork = false
+        server.writesSlots = false
+        server.writes = hasWrites ? .barrable : .none
         try scene.elapse { $0.followers().contains { $0 !== server && $0.running == 1 } || $0.leader?.running == 1 }
         (server.hasNetwork, server.writesSlots) = (true, true)
         try scene.elapse { scene in

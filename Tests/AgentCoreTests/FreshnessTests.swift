@@ -93,7 +93,9 @@ struct FreshnessTests {
         let founded = try AgentScene().disk
         var commands: [(PoolCommand, Principal)] = []
         for number in [2, 3] as [UInt64] {
-            let (server, secret, storage) = (ServerID(number), try AgentScene.digest(9), UniqueIdentifier(high: 7, low: number))
+            let server = ServerID(number)
+            let secret = try AgentScene.digest(9)
+            let storage = UniqueIdentifier(high: 7, low: number)
             let newcomer = NewServer(
                 name: try #require(ServerName("server\(number)")), peerAddress: "127.0.0.\(number):1", apiAddress: "127.0.0.\(number):2",
                 roles: .all, key: try AgentScene.digest(UInt8(number) + 10), storage: storage)

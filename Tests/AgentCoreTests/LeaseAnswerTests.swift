@@ -40,7 +40,9 @@ struct LeaseAnswerTests {
     @Test("only the master answers, and only for the present boot, the present terms and no future session")
     func checksRequests() throws {
         let scene = try LeaseScene()
-        let (master, server, other) = (try scene.master(), scene.followers()[0], scene.followers()[1])
+        let master = try scene.master()
+        let server = scene.followers()[0]
+        let other = scene.followers()[1]
         let session = try scene.record(of: server).session
 
         #expect(try Self.isAnswered(server, in: scene, by: master))
@@ -118,7 +120,9 @@ struct LeaseAnswerTests {
     @Test("an answer counts only if it comes from the server that was asked", arguments: [true, false])
     func checksSender(isAsked: Bool) throws {
         let scene = try LeaseScene(withSlots: false)
-        let (master, server, other) = (try scene.master(), scene.followers()[0], scene.followers()[1])
+        let master = try scene.master()
+        let server = scene.followers()[0]
+        let other = scene.followers()[1]
         try scene.start(on: server)
         var answer: PeerMessage?
         scene.passes = { message, _, to in

@@ -43,7 +43,11 @@ final class LeaseServer {
     }
     var running: Int { guests.count { $0.pauses == 0 } }
 
-    func powerOff() { (agent, holder, guests) = (nil, nil, []) }
+    func powerOff() {
+        agent = nil
+        holder = nil
+        guests = []
+    }
 
     func perform(_ call: HostCall) -> HostAnswer {
         switch call {
@@ -132,9 +136,9 @@ final class LeaseScene {
     /// Few heartbeats keep the tests short.
     static var calmRaft: RaftSettings {
         var raft = RaftSettings()
-        (raft.heartbeatInterval, raft.electionTimeoutLeast, raft.electionTimeoutMost) = (
-            .milliseconds(250), .milliseconds(750), .seconds(1)
-        )
+        raft.heartbeatInterval = .milliseconds(250)
+        raft.electionTimeoutLeast = .milliseconds(750)
+        raft.electionTimeoutMost = .seconds(1)
         return raft
     }
 

@@ -33,7 +33,9 @@ struct ServerShutdownTests {
     @Test("they shut down in reverse start order, a domain that the log lacks with the default order, and unmanaged domains last")
     func reversesOrder() {
         var scene = Scene([1: .init(startOrder: 0), 2: .init(startOrder: 9), 3: .init(startOrder: 9)])
-        let (first, unknown, unmanaged) = (Self.domain(1), Self.domain(4), Self.domain(5, isManaged: false))
+        let first = Self.domain(1)
+        let unknown = Self.domain(4)
+        let unmanaged = Self.domain(5, isManaged: false)
 
         #expect(scene.look(at: 0, first, Self.domain(2), Self.domain(3), unknown, unmanaged) == ["ask 2", "ask 3"])
         #expect(scene.look(at: 1, first, Self.domain(2, .ended(.powerOff)), Self.domain(3), unknown, unmanaged) == ["release 2"])

@@ -61,7 +61,9 @@ struct ServerTargetTests {
         #expect(await fault { try await scene.backUpOnePiece(to: target, bytes: 2 << 20) } == .targetFull)
         #expect(try await scene.list(target) == [backup.id])
 
-        var (impostor, stranger, dead) = (target, target, target)
+        var impostor = target
+        var stranger = target
+        var dead = target
         impostor.hostKeys = [try scene.shell("cat other.pub")]
         stranger.privateKey = try scene.shell("cat other")
         dead.address = "sftp://root@127.0.0.1:1/a"
@@ -114,8 +116,12 @@ struct ServerTargetTests {
         (target.accessKeyID, target.secretAccessKey) = ("pool-access", "pool\"secret")
         #expect(await fault { try await scene.store.open(target, mayCreate: true) } == .untrusted)
         target.authority = try scene.shell("cat certs/public.crt")
-        var (stranger, plain, many) = (target, target, target)
-        (stranger.secretAccessKey, plain.address, many.address) = ("wrong secret", "s3:\(address)/plain", "s3:\(address)/vault/many")
+        var stranger = target
+        var plain = target
+        var many = target
+        stranger.secretAccessKey = "wrong secret"
+        plain.address = "s3:\(address)/plain"
+        many.address = "s3:\(address)/vault/many"
         #expect(await fault { try await scene.store.open(stranger, mayCreate: true) } == .denied)
         #expect(await fault { try await scene.store.open(plain, mayCreate: false) } == .noRepository)
         #expect(try await scene.store.open(plain, mayCreate: true).objectLock == nil)
@@ -176,7 +182,9 @@ struct ServerTargetTests {
             http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Skewed).serve_forever()' $PORT
             """)
         var target = BackupAccess(address: "s3:http://127.0.0.1:\(server.port)/vault", key: Scene.key)
-        (target.accessKeyID, target.secretAccessKey, target.region) = ("pool-access", "pool-secret", "us-east-1")
+        target.accessKeyID = "pool-access"
+        target.secretAccessKey = "pool-secret"
+        target.region = "us-east-1"
 
         #expect(await fault { try await scene.store.open(target, mayCreate: true) } == .wrongClock)
         withExtendedLifetime(server) {}

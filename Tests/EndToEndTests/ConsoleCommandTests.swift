@@ -22,13 +22,17 @@ private final class Session {
             guard master >= 0, ioctl(master, 0x4004_5431, &lock) == 0, ioctl(master, 0x8004_5430, &number) == 0 else { throw Missing() }
             far = open("/dev/pts/\(number)", O_RDWR | O_NOCTTY)
             let terminal = FileHandle(fileDescriptor: far)
-            (process.standardInput, process.standardOutput, process.standardError) = (terminal, terminal, terminal)
+            process.standardInput = terminal
+            process.standardOutput = terminal
+            process.standardError = terminal
             near = FileHandle(fileDescriptor: master, closeOnDealloc: true)
             input = near
         } else {
             far = -1
             let (typed, printed) = (Pipe(), Pipe())
-            (process.standardInput, process.standardOutput, process.standardError) = (typed, printed, printed)
+            process.standardInput = typed
+            process.standardOutput = printed
+            process.standardError = printed
             near = printed.fileHandleForReading
             input = typed.fileHandleForWriting
         }

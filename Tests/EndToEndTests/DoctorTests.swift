@@ -41,7 +41,9 @@ struct DoctorTests {
 
     private func content(of archive: String) throws -> String {
         let (tar, pipe) = (Process(), Pipe())
-        (tar.executableURL, tar.arguments, tar.standardOutput) = (URL(filePath: "/bin/tar"), ["-xzOf", archive], pipe)
+        tar.executableURL = URL(filePath: "/bin/tar")
+        tar.arguments = ["-xzOf", archive]
+        tar.standardOutput = pipe
         try tar.run()
         defer { tar.waitUntilExit() }
         return String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)

@@ -18,9 +18,9 @@ struct ImportCommandTests {
             dd if=/dev/zero of=bad.qcow2 bs=64k seek=5 count=1 conv=notrunc
             """
         let shell = Process()
-        (shell.executableURL, shell.arguments, shell.currentDirectoryURL) = (
-            URL(filePath: "/bin/sh"), ["-ec", script], URL(filePath: scene.folder)
-        )
+        shell.executableURL = URL(filePath: "/bin/sh")
+        shell.arguments = ["-ec", script]
+        shell.currentDirectoryURL = URL(filePath: scene.folder)
         try shell.run()
         shell.waitUntilExit()
         let file = "\(scene.folder)/bad.qcow2"

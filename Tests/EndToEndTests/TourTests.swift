@@ -32,7 +32,9 @@ struct TourTests {
         let output = "\(scene.folder)/tour"
         _ = FileManager.default.createFile(atPath: output, contents: nil)
         let file = try FileHandle(forWritingTo: URL(filePath: output))
-        (shell.standardOutput, shell.standardError, shell.standardInput) = (file, file, FileHandle.nullDevice)
+        shell.standardOutput = file
+        shell.standardError = file
+        shell.standardInput = FileHandle.nullDevice
         try shell.run()
         shell.waitUntilExit()
         let stopped = try scene.run("pool", "demo", "--dir", demonstration, "--stop")

@@ -67,9 +67,9 @@ struct FilterTests {
         filter.shared = [ip("10.0.0.50")]
         let agent = scene.agent()
         try await agent.prepare([filter, guest(2)])
-        let (sender, victim, wire) = (
-            try await scene.attach(port, filter), try await scene.attach("vif2.0", guest(2)), try await scene.wire()
-        )
+        let sender = try await scene.attach(port, filter)
+        let victim = try await scene.attach("vif2.0", guest(2))
+        let wire = try await scene.wire()
         let server = [await scene.listen(to: 0x800), await scene.listen(to: 0x806), await scene.listen(to: 0x86DD)]
         func receivers(_ frame: [UInt8]) -> [Bool] {
             sender.send(frame)
@@ -198,7 +198,9 @@ struct FilterTests {
         var filter = guest(1)
         filter.isTrusted = isTrusted
         try await scene.agent().prepare([filter])
-        let (port, wire, server) = (try await scene.attach("vif1.0", filter), try await scene.wire(), await scene.listen(to: 0x806))
+        let port = try await scene.attach("vif1.0", filter)
+        let wire = try await scene.wire()
+        let server = await scene.listen(to: 0x806)
 
         for (name, frame) in Self.forged { #expect(port.reaches(wire, with: frame) == isTrusted, "\(name)") }
         #expect(wire.reaches(port, with: Frames(source: 0x0200_0000_0009, target: 0x5E00_0101).arp("10.0.0.9")) == isTrusted)

@@ -42,7 +42,9 @@ final class Scene: Sendable {
     /// Each call stands for a new start of the agent.
     func agent(grace: Duration = .seconds(600)) -> LinuxNetworks {
         var paths = LinuxNetworks.Paths()
-        (paths.script, paths.rules, paths.bridgeScript) = ("\(folder)/hook", "\(folder)/rules", "\(folder)/vif-bridge")
+        paths.script = "\(folder)/hook"
+        paths.rules = "\(folder)/rules"
+        paths.bridgeScript = "\(folder)/vif-bridge"
         paths.programs.insert(folder, at: 0)
         return LinuxNetworks(paths: paths, grace: grace, readingPause: .zero) { self.enter() }
     }

@@ -25,7 +25,9 @@ struct WatchTests {
     func restores(command: String) async throws {
         let scene = try await Scene()
         try await scene.agent().prepare([guest(1)])
-        let (port, wire, agent) = (try await scene.attach("vif1.0", guest(1)), try await scene.wire(), scene.agent())
+        let port = try await scene.attach("vif1.0", guest(1))
+        let wire = try await scene.wire()
+        let agent = scene.agent()
         #expect(try await agent.watch([guest(1)]).restored == 0)
 
         try await scene.run("nft \(command)")

@@ -35,7 +35,8 @@ private final class RecordingHost: HolderHost, Sendable {
 struct LeaseDevicesTests {
     @Test("the first beat makes the file; others read the beat, and the holder reads their order")
     func sharesSlots() throws {
-        let (scene, device) = (try Scene(), SlotDevice())
+        let scene = try Scene()
+        let device = SlotDevice()
         try scene.mark(owner: scene.owner.pool)
         #expect(throws: SlotFault.system(code: ENOENT)) { try device.read(scene.place, count: 64, of: scene.owner.pool) }
         let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
@@ -51,7 +52,8 @@ struct LeaseDevicesTests {
 
     @Test("no beat goes below a mount point, into the repository of another pool, or over foreign data")
     func sparesForeignData() throws {
-        let (scene, device) = (try Scene(), SlotDevice())
+        let scene = try Scene()
+        let device = SlotDevice()
         #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
         try scene.mark(owner: PoolID(high: 9, low: 9))
         #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
@@ -68,10 +70,12 @@ struct LeaseDevicesTests {
 
     @Test("an agent reaches the holder, and the next holder has the lease without an answer", .timeLimit(.minutes(1)))
     func takesOver() async throws {
-        let (scene, host) = (try Scene(), RecordingHost())
+        let scene = try Scene()
+        let host = RecordingHost()
         let folder = HolderFolder(path: "\(scene.path)/holder")
         let terms = LeaseTerms(since: .zero, leaseMilliseconds: 60_000, slots: nil)
-        let (first, second) = (HolderProcess.Inbox(), HolderProcess.Inbox())
+        let first = HolderProcess.Inbox()
+        let second = HolderProcess.Inbox()
         let (ends, end) = AsyncStream.makeStream(of: Void.self)
         Thread.detachNewThread {
             for inbox in [first, second] {

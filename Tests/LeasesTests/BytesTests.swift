@@ -17,7 +17,8 @@ struct BytesTests {
         #expect(SlotOrder(block: beat.block[...]) == nil && SlotContent(block: ArraySlice(repeating: 0, count: 4_096)) == .empty)
 
         for position in stride(from: 0, to: 256, by: 5) {
-            var (first, second) = (beat.block, order.block)
+            var first = beat.block
+            var second = order.block
             first[position] ^= 1
             second[position] ^= 1
             if case .beat = SlotContent(block: first[...]) { Issue.record("byte \(position) is not checked") }
@@ -37,7 +38,8 @@ struct BytesTests {
         #expect(HolderMemory(bytes: HolderMemory().bytes.dropLast(8)) == HolderMemory(), "an earlier version saved one list less")
         for position in command.bytes.indices {
             #expect(HolderCommand(bytes: Array(command.bytes[..<position])) == nil)
-            var (bytes, copy) = (command.bytes, server)
+            var bytes = command.bytes
+            var copy = server
             bytes[position] = 0xFF
             if let wrong = HolderCommand(bytes: bytes) { copy.give(.command(wrong)) }
         }

@@ -34,7 +34,8 @@ struct HolderTests {
     func repeatsSlowTimer() {
         var server = HeldServer.leased()
         server.elapse(1_000)
-        (server.calls, server.timerStall) = ([], 3_000)
+        server.calls = []
+        server.timerStall = 3_000
 
         server.answer()
 
@@ -79,9 +80,11 @@ struct HolderTests {
     @Test("after an order, a pool without leases thaws only in a new session", arguments: [UnfinishedWrites.none, .barrable])
     func thawsWithoutLeases(writes: UnfinishedWrites) {
         var server = HeldServer.leased(hasStorage: true)
-        (server.writes, server.order) = (writes, SlotOrder(owner: HeldServer.owner, session: SessionNumber(1)))
+        server.writes = writes
+        server.order = SlotOrder(owner: HeldServer.owner, session: SessionNumber(1))
         server.elapse(3_000)
-        (server.configuration.terms, server.configuration.needsLease) = (nil, false)
+        server.configuration.terms = nil
+        server.configuration.needsLease = false
         server.configuration.unprotected.append(UniqueIdentifier(high: 0, low: 1))
         server.configure()
         server.elapse(20_000)
@@ -200,7 +203,8 @@ struct HolderTests {
         var server = HeldServer.leased()
         server.writes = writes
         server.elapse(15_000)
-        (server.configuration.session, server.configuration.fenced) = (SessionNumber(2), SessionNumber(1))
+        server.configuration.session = SessionNumber(2)
+        server.configuration.fenced = SessionNumber(1)
 
         server.configure()
         server.answer()
@@ -227,7 +231,8 @@ struct HolderTests {
         var server = HeldServer.leased()
         server.tell(.released(SessionNumber(1)))
         server.elapse(60_000)
-        (server.configuration.session, server.configuration.asOf) = (SessionNumber(2), LogIndex(20))
+        server.configuration.session = SessionNumber(2)
+        server.configuration.asOf = LogIndex(20)
 
         server.configure()
 

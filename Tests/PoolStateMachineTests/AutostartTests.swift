@@ -224,7 +224,9 @@ struct AutostartTests {
             scene.state.blockedReason(toStarting: try #require(scene.state.machines[id])) ?? .empty
         }
 
-        let (room, order, servers) = (try blockedReason(large), try blockedReason(last), try blockedReason(first))
+        let room = try blockedReason(large)
+        let order = try blockedReason(last)
+        let servers = try blockedReason(first)
         scene.apply(.startMachine(first), by: Self.master)
         let started = try blockedReason(first)
 

@@ -144,9 +144,13 @@ import Testing
     @Test("a restored interface keeps what it may have, gets no address that it never had, and shares none with another group")
     mutating func restoresInterfaces() throws {
         try create("other", Self.interface("shop", "10.0.20.2"))
-        var (without, taken, free) = (Self.interface(), Self.interface("shop", "10.0.20.2/24"), Self.interface("shop", "10.0.20.3/24"))
+        var without = Self.interface()
+        var taken = Self.interface("shop", "10.0.20.2/24")
+        var free = Self.interface("shop", "10.0.20.3/24")
         free.settings.sharedAddresses = ["10.0.20.2", "10.0.20.1", "10.0.20.9"].compactMap { IPAddress($0) }
-        (without.isRestored, taken.isRestored, free.isRestored) = (true, true, true)
+        without.isRestored = true
+        taken.isRestored = true
+        free.isRestored = true
 
         try create("a", without, taken, free, by: PoolScene.root)
 

@@ -29,7 +29,9 @@ struct PoolViewTests {
         let task = try pool.scene.start(pool.till)
         pool.scene.apply(.createRule(try PoolScene.rule("mixed", .antiAffinity, machines: ["till", "probe"])))
 
-        let (sara, leo, root) = (view(pool, of: pool.sara), view(pool, of: pool.leo), view(pool, of: PoolScene.root))
+        let sara = view(pool, of: pool.sara)
+        let leo = view(pool, of: pool.leo)
+        let root = view(pool, of: PoolScene.root)
 
         #expect(Array(sara.machines).map(\.id) == [pool.till] && sara.machineCount == 1 && sara.machinesInOrder.map(\.name) == [till.name])
         #expect(leo.machine(pool.till) == nil && leo.machine(named: till.name) == nil && leo.machine(named: probe.name) != nil)

@@ -76,7 +76,9 @@ struct ProtectionTests {
         var unheld = try PoolScene.protected(hasHolders: false)
         var scene = try PoolScene.protected()
         scene.confirm(Self.beta, .noWatchdog)
-        let (first, second, third) = (try small.createMachine(), try unheld.createMachine(), try scene.runMachine(on: Self.beta))
+        let first = try small.createMachine()
+        let second = try unheld.createMachine()
+        let third = try scene.runMachine(on: Self.beta)
         scene.apply(.createMachine(try PoolScene.definition("local", disks: [MachineDisk("/local/a.img")])))
         let local = VirtualMachineID(third.number + 1)
 

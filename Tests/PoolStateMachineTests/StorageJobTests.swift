@@ -4,7 +4,9 @@ import Testing
 
 @Suite("Storage jobs and their servers")
 struct StorageJobTests {
-    private static let (one, two, three) = (PoolScene.one, PoolScene.two, PoolScene.three)
+    private static let one = PoolScene.one
+    private static let two = PoolScene.two
+    private static let three = PoolScene.three
 
     private func begin(_ name: String, in pool: inout StorageScene) throws -> TaskID {
         try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume(name))))

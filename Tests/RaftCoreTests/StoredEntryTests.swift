@@ -57,7 +57,10 @@ struct StoredEntryTests {
     @Test("a leader keeps working if a follower dies while it catches up, and a snapshot then drops its next entries (hazard L7)")
     func silentFollowerBehindStateSnapshot() {
         var settings = RaftSettings()
-        (settings.entriesInMemory, settings.messageEntries, settings.inflightMessages, settings.trailingEntries) = (4, 2, 8, 0)
+        settings.entriesInMemory = 4
+        settings.messageEntries = 2
+        settings.inflightMessages = 8
+        settings.trailingEntries = 0
         var pool = Pool(voters(1, 2, 3), settings: settings)
         pool.elect(1)
         for number in 1...60 { pool.propose("x\(number)", at: 1) }

@@ -14,7 +14,9 @@ final class FakeServer {
     var calls = BoundedCalls()
 
     init() throws {
-        (server.root, server.isRoot, server.clockError) = (root, true, { .milliseconds(3) })
+        server.root = root
+        server.isRoot = true
+        server.clockError = { .milliseconds(3) }
         server.backupTools = { .success("0.14.0") }
         try write("sys/class/net/xenbr0/bridge/stp_state", "0\n")
         try write("sys/class/net/xenbr0/flags", "0x1003\n")

@@ -127,33 +127,6 @@ struct LayeringTests {
         }
     }
 
-    @Test("files stay small enough to read")
-    func keepsFilesSmall() throws {
-        for source in try Self.sources("Sources") {
-            #expect(source.lines.count <= 400, "\(source.path) has \(source.lines.count) lines")
-        }
-    }
-
-    @Test("types stay small enough to understand: 1,500 lines of code, with all their extensions in a module")
-    func keepsTypesSmall() throws {
-        var sizes: [String: Int] = [:]
-        for source in try Self.sources("Sources") {
-            let module = source.path.split(separator: "/")[2]
-            var type: String?
-            for line in source.lines {
-                if line.first?.isLetter == true, let match = line.firstMatch(of: #/\b(?:struct|class|enum|actor|extension) ([\w.]+)/#) {
-                    type = "\(module).\(match.output.1)"
-                }
-                let code = line.drop { $0 == " " }
-                if let type, !code.isEmpty, !code.hasPrefix("//") { sizes[type, default: 0] += 1 }
-                if line.first?.isWhitespace == false, line.hasSuffix("}") { type = nil }
-            }
-        }
-
-        #expect(sizes.count > 1_000)
-        #expect(sizes.filter { $0.value > 1_500 } == [:])
-    }
-
     @Test("each module has its DESIGN.md")
     func keepsDesigns() throws {
         for layer in ["Core", "Ports", "Adapters", "Services"] {

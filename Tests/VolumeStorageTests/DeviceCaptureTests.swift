@@ -57,7 +57,10 @@ struct DeviceCaptureTests {
         install(#"cat "$here/delta""#, at: here + "/thin_delta")
         let storage = Scene.storage {
             lvm.settings(&$0)
-            ($0.dmsetup, $0.thinDelta, $0.captureFolder, $0.system) = (here + "/dmsetup", here + "/thin_delta", here + "/captures", here)
+            $0.dmsetup = here + "/dmsetup"
+            $0.thinDelta = here + "/thin_delta"
+            $0.captureFolder = here + "/captures"
+            $0.system = here
         }
         for (job, operation) in [StorageOperation.prepare(lvm.place), .create(lvm.volume("web"), size: Mebibytes(12))].enumerated() {
             _ = await storage.perform(operation, as: attempt(UInt64(job) + 1)) { _ in }

@@ -13,15 +13,25 @@ struct BackupRoundTripTests {
         let (name, id) = (try #require(BackupName("nas")), String(repeating: "a", count: 64))
         let machine = try #require(state.machines.keys.min())
         var access = BackupAccess(address: "s3:https://host/bucket", key: "very-secret")
-        (access.accessKeyID, access.secretAccessKey, access.region, access.authority, access.compresses) = ("a", "b", "c", "d", false)
+        access.accessKeyID = "a"
+        access.secretAccessKey = "b"
+        access.region = "c"
+        access.authority = "d"
+        access.compresses = false
         var plan = BackupPlanDefinition(
             name: name, tags: [], schedule: BackupSchedule(minuteOfDay: 1, everyHours: 2, days: 127, timeZone: "Europe/Berlin"),
             targets: [name], retention: BackupRetention(last: 1, daily: 2, weekly: 3, monthly: 4))
-        (plan.freezes, plan.restoreTest, plan.alertAfterHours) = (true, BackupTestSettings(consoleText: "x"), 9)
+        plan.freezes = true
+        plan.restoreTest = BackupTestSettings(consoleText: "x")
+        plan.alertAfterHours = 9
         var tagged = plan
         tagged.tags = ["a", "b=", "c=d=e"].compactMap { TagSelector($0) }
         var (findings, found) = (StorageFindings(), BackupFindings())
-        (found.backup, found.read, found.added, found.reading, found.isFrozen) = (id, Mebibytes(1), Mebibytes(2), .unsupported, true)
+        found.backup = id
+        found.read = Mebibytes(1)
+        found.added = Mebibytes(2)
+        found.reading = .unsupported
+        found.isFrozen = true
         findings.backup = found
         let run = BackupRun(plan: name, slot: 7)
         let commands: [BackupCommand] = [

@@ -32,14 +32,19 @@ struct MaintenanceRoundTripTests {
     @Test("each field of the state")
     func roundTripsState() throws {
         var job = MaintenanceJob(task: TaskID(9), kind: .rebootPool, atOnce: 2, stage: .rebooting, server: Self.server)
-        (job.step, job.moved, job.failure) = (5, 3, .noOtherServer)
-        (job.retried, job.failed, job.toStop) = ([VirtualMachineID(2)], [VirtualMachineID(3)], [VirtualMachineID(4)])
+        job.step = 5
+        job.moved = 3
+        job.failure = .noOtherServer
+        job.retried = [VirtualMachineID(2)]
+        job.failed = [VirtualMachineID(3)]
+        job.toStop = [VirtualMachineID(4)]
         job.planned = [PlannedMove(machine: Self.machine), PlannedMove(machine: Self.machine, source: Self.server, target: ServerID(2))]
         job.running = [MaintenanceJob.Part(machine: Self.machine, task: TaskID(10))]
         var reboot = RollingReboot(remaining: [Self.server], mayShutDown: true, timeoutSeconds: 30)
-        (reboot.done, reboot.wasInMaintenance, reboot.formerBoot, reboot.formerFacts) = (
-            [ServerID(2)], true, WireSamples.uuid, WireSamples.facts
-        )
+        reboot.done = [ServerID(2)]
+        reboot.wasInMaintenance = true
+        reboot.formerBoot = WireSamples.uuid
+        reboot.formerFacts = WireSamples.facts
         job.reboot = reboot
         var maintenance = ServerMaintenance()
         (maintenance.evacuated, maintenance.rebootReasons) = ([Self.machine], [.kernel])

@@ -22,17 +22,28 @@ import WireFormat
             requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(1), virtualCPUs: 1, interfaces: [interface]),
             preferredServers: [])
         var settings = CloudInit(hostName: "a")
-        (settings.user, settings.keys, settings.nameServers, settings.userData) = ("b", ["c"], [address], [0, 255])
+        settings.user = "b"
+        settings.keys = ["c"]
+        settings.nameServers = [address]
+        settings.userData = [0, 255]
         (definition.cloudInit, definition.firewall) = (settings, [rule])
         port = PortObservation(address: 2, isFiltered: true, seen: [address], dropped: Forgery.allCases)
     }
 
     @Test("every command, and each needs the format of networks")
     mutating func commands() throws {
-        var (change, interface, settings) = (NetworkChange(), InterfaceChange(of: 2), CloudInitChange())
-        (change.mtu, change.isForEveryone, change.ranges, change.gateways, change.nameServers) = (9_000, false, [range], [], [address])
+        var change = NetworkChange()
+        var interface = InterfaceChange(of: 2)
+        var settings = CloudInitChange()
+        change.mtu = 9_000
+        change.isForEveryone = false
+        change.ranges = [range]
+        change.gateways = []
+        change.nameServers = [address]
         (change.groups.removed, change.firewall) = ([.numbered(GroupID(3))], ListChange(clears: true, added: [rule], removed: [rule]))
-        (interface.addresses, interface.sharedAddresses.added, interface.isTrusted) = ([], [address], false)
+        interface.addresses = []
+        interface.sharedAddresses.added = [address]
+        interface.isTrusted = false
         (settings.keys, settings.userData) = ([], [])
         definition.requirements.interfaces[0].vlan = 20
         definition.requirements.interfaces[0].isRestored = true
@@ -62,8 +73,13 @@ import WireFormat
     func state() throws {
         var parts = try WireRoundTripTests.busyState().parts
         var network = Network(id: NetworkID(4), name: name, kind: .vlan(20, uplink: name))
-        (network.groups, network.isForEveryone, network.ranges, network.changedAt) = ([GroupID(3)], true, [range], LogIndex(9))
-        (network.ranges[0].gateway, network.nameServers, network.firewall) = (address, [address], [rule])
+        network.groups = [GroupID(3)]
+        network.isForEveryone = true
+        network.ranges = [range]
+        network.changedAt = LogIndex(9)
+        network.ranges[0].gateway = address
+        network.nameServers = [address]
+        network.firewall = [rule]
         (parts.networks, parts.releasedAddresses) = (NetworkTable([network], nextNumber: 7), [HeldAddress(address, in: "gone")])
         var machine = VirtualMachine(id: VirtualMachineID(parts.nextMachine), definition, preferredServers: [])
         (machine.ports, machine.portsChangedAt) = ([port], LogIndex(8))

@@ -19,7 +19,9 @@ struct NextStartRoundTripTests {
 
     @Test("the commands are kept in an entry, and need data format 5")
     func roundTripsCommands() throws {
-        var (saving, discarding, settings) = (MachineChange(), MachineChange(), PoolSettingsChange())
+        var saving = MachineChange()
+        var discarding = MachineChange()
+        var settings = PoolSettingsChange()
         saving.nextStart = .save(ConfigurationChange(basis: 3, configuration: "a", requirements: needs, keepsDomain: false))
         (discarding.nextStart, settings.requiresSecondFactor) = (.discard, false)
         let requests: [SecondFactorRequest] = [.set(factor), .use(.step(4)), .use(.recoveryCode(digest)), .remove]

@@ -9,10 +9,17 @@ struct PackageRoundTripTests {
     @Test("with every value of a machine and of an image; so are an export and the change of a template")
     func roundTrips() throws {
         var member = PackageMember(name: "setup.iso", format: .raw, length: 9, size: Mebibytes(1))
-        (member.isPacked, member.isCD, member.firmware) = (true, true, .uefi)
+        member.isPacked = true
+        member.isCD = true
+        member.firmware = .uefi
         var machine = PackagedMachine(name: "erp", memory: Mebibytes(512), virtualCPUs: 2)
-        (machine.size, machine.summary, machine.configuration) = ("small", "ä", "name = 'erp'")
-        (machine.uuid, machine.firmware, machine.system, machine.domainType) = (UniqueIdentifier(high: 1, low: 2), .bios, .windows, .pv)
+        machine.size = "small"
+        machine.summary = "ä"
+        machine.configuration = "name = 'erp'"
+        machine.uuid = UniqueIdentifier(high: 1, low: 2)
+        machine.firmware = .bios
+        machine.system = .windows
+        machine.domainType = .pv
         machine.interfaces = [.init(network: ""), .init(network: "LAN", address: 0x0050_568A_1007)]
         (machine.disks, machine.drives) = (["a", "a"], ["", "setup.iso"])
         machine.omissions = ImportOmission.Kind.allCases.map { ImportOmission($0, $0.rawValue) }

@@ -36,7 +36,9 @@ struct ProtectionWireTests {
         parts.settings.availability.slots = isConfirmed ? .repository(place) : .device(path: "/dev/a", identity: "wwn")
         (parts.settings.availability.slotChoice, parts.settings.availability.termsChangedAt) = (.named, LogIndex(4))
         var lease = ServerLease()
-        (lease.slot, lease.renewal, lease.order) = (0, LeaseRenewal.none, .requested)
+        lease.slot = 0
+        lease.renewal = LeaseRenewal.none
+        lease.order = .requested
         lease.holder = HolderReport(state: .ready, seesSlots: true, asOf: LogIndex(5))
         let ended = [EndedPlacement(machine: VirtualMachineID(9), epoch: PlacementEpoch(2))]
         lease.fence = ServerFence(boot: WireSamples.uuid, session: SessionNumber(1), cause: .shutDown, ended: ended)

@@ -54,7 +54,10 @@ extension WireSamples {
     static func snapshotRequests() throws -> [SnapshotRequest] {
         let name = try #require(SnapshotName("first"))
         var full = SnapshotDefinition(name: name)
-        (full.description, full.lifetimeSeconds, full.freezes, full.hasMemory) = ("ä", 60, true, true)
+        full.description = "ä"
+        full.lifetimeSeconds = 60
+        full.freezes = true
+        full.hasMemory = true
         let change = ConfigurationChange(
             basis: 7, configuration: "disk = []", requirements: requirements, keepsDomain: true, hostSettings: [])
         return [
@@ -101,7 +104,9 @@ extension WireSamples {
             var definition = VolumeDefinition(
                 name: try #require(VolumeName("v\(number)")), kind: VolumeKind.allCases[number % 4],
                 repository: .numbered(RepositoryID(9)), origin: origin, group: number % 2 == 0 ? .numbered(GroupID(4)) : nil)
-            (definition.isRaw, definition.isFirstBoot, definition.isPrivate) = (number == 1, number == 2, number == 3)
+            definition.isRaw = number == 1
+            definition.isFirstBoot = number == 2
+            definition.isPrivate = number == 3
             return definition
         }
     }

@@ -50,7 +50,10 @@ struct BackupRun {
                 disk.stamps.allSatisfy({ $0 >= 0 })
             else { throw BackupError(.invalid, "the stamps of \(disk.name) do not fit its size") }
         }
-        (self.content, self.restic, self.progress, manifest) = (content, restic, progress, Manifest(content))
+        self.content = content
+        self.restic = restic
+        self.progress = progress
+        manifest = Manifest(content)
     }
 
     func run() throws(BackupError) -> BackupReceipt {

@@ -61,7 +61,9 @@ struct DiskRestore {
             let count = Int64(part.count)
             if remaining > 0 {
                 try destination.write(part, at: offset)
-                (remaining, offset, doneBytes) = (remaining - count, offset + count, doneBytes + count)
+                remaining = remaining - count
+                offset = offset + count
+                doneBytes = doneBytes + count
             } else if skipped > 0 {
                 skipped -= count
             } else {
@@ -95,7 +97,9 @@ struct DiskRestore {
         guard run < disk.pieces.count else { throw BackupError(.damaged, "\(disk.name) has a piece that the manifest does not list") }
         let index = Int(disk.pieces[run][0] + taken)
         guard name.hasSuffix("/\(Names.piece(index))"), size == Manifest.length(ofPiece: index, in: disk.bytes) else { throw missing }
-        (remaining, offset, otherHeaders) = (size, Int64(index) * BackupImage.pieceBytes, 0)
+        remaining = size
+        offset = Int64(index) * BackupImage.pieceBytes
+        otherHeaders = 0
         (run, taken) = taken + 1 == disk.pieces[run][1] ? (run + 1, 0) : (run, taken + 1)
     }
 
@@ -118,7 +122,9 @@ final class RestoreDestination {
     private var unsynced = 0
 
     init(path: String, bytes: Int64, isZeroed: Bool, call: StoreCall) throws(BackupError) {
-        (self.bytes, self.isZeroed, stop) = (bytes, isZeroed, call.stop)
+        self.bytes = bytes
+        self.isZeroed = isZeroed
+        stop = call.stop
         descriptor = open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system("open \(path)") }
         guard lseek(descriptor, 0, SEEK_END) >= bytes else { throw BackupError(.destinationFull, "\(path) is smaller than the disk") }

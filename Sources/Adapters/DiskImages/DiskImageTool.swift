@@ -157,7 +157,9 @@ package struct DiskImageTool: Sendable {
         try tables.requireComplete(member.format)
         var found = PackageMember(
             name: member.name, format: member.format, offset: member.offset, length: member.length, size: Mebibytes(roundingUp: bytes))
-        (found.isUnrecognised, found.isPacked, found.firmware) = (member.isUnrecognised, member.isPacked, member.firmware)
+        found.isUnrecognised = member.isUnrecognised
+        found.isPacked = member.isPacked
+        found.firmware = member.firmware
         return found
     }
 

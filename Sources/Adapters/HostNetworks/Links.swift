@@ -59,7 +59,9 @@ struct Links {
 
     /// The physical cards below a device, through bridges, bonds and VLAN devices.
     func cards(below link: Link, throughVLANs: Bool = true) -> [String] {
-        var (found, visited, open) = ([String](), Set<Int>(), [link])
+        var found = [String]()
+        var visited = Set<Int>()
+        var open = [link]
         while let next = open.popLast() {
             guard !next.isGuest, next.name != "lo", visited.insert(next.index).inserted else { continue }
             switch next.kind {

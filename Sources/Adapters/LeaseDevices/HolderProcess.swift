@@ -69,7 +69,12 @@ package final class HolderProcess {
         guard let listener = HolderSocket.listen(at: folder.socket) else { throw .folderUnusable(path: folder.path, code: errno) }
         let logger = CallThreads(name: "ovm.log", most: 1, mostWaiting: 256)
         let queued: @Sendable (String) -> Void = { line in _ = logger.submit { log(line) } }
-        (self.host, self.folder, self.inbox, self.listener, self.lock, self.log) = (host, folder, inbox, listener, lock, queued)
+        self.host = host
+        self.folder = folder
+        self.inbox = inbox
+        self.listener = listener
+        self.lock = lock
+        self.log = queued
         beats = BeatWriter(slots: slots, log: queued)
         bootBytes = Array(boot.description.utf8)
         let saved = Self.contents(of: folder.state)
@@ -236,7 +241,8 @@ enum AgentJobs {
         guard let agent = pid_t(String(decoding: record.prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self)), agent > 1, agent != getpid(),
             Self.record(of: agent) == record
         else { return }
-        var (found, next) = ([agent], 0)
+        var found = [agent]
+        var next = 0
         while next < found.count {
             // A stopped process makes no more children.
             Glibc.kill(found[next], SIGSTOP)

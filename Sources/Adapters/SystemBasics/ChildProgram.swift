@@ -97,7 +97,11 @@ package struct ChildProgram {
             guard poll(&open, nfds_t(open.count), Self.pause) > 0 else { continue }
             if open[2].revents != 0 {
                 input = input.dropFirst(max(0, input.withUnsafeBytes { write(source, $0.baseAddress, $0.count) }))
-                if input.isEmpty { (_, source, open[2].fd) = (close(source), -1, -1) }
+                if input.isEmpty {
+                    _ = close(source)
+                    source = -1
+                    open[2].fd = -1
+                }
             }
             for index in 0..<2 where open[index].revents != 0 {
                 let count = Glibc.read(open[index].fd, buffer.baseAddress, buffer.count)

@@ -47,7 +47,9 @@ struct UsageFiles: Sendable {
     /// Returns the slots of a file, and the number of bytes that they take.
     private func read(_ number: Int64, only machine: VirtualMachineID? = nil) -> (slots: [UsageSlot], length: Int) {
         guard let bytes = FileManager.default.contents(atPath: path(of: number)) else { return ([], 0) }
-        var (slots, length, rest) = ([UsageSlot](), 0, [UInt8](bytes)[...])
+        var slots = [UsageSlot]()
+        var length = 0
+        var rest = [UInt8](bytes)[...]
         while let slot = UsageSlot(&rest, only: machine), slot.start / span == number, slot.start > slots.last?.start ?? 0 {
             slots.append(slot)
             length = bytes.count - rest.count

@@ -117,7 +117,9 @@ extension VolumeStorage {
     func make(
         _ work: Work, size: Mebibytes, _ fill: () async throws(StorageStop) -> SHA256Digest?
     ) async throws(StorageStop) -> StorageFindings {
-        let (engine, volume, attempt) = (work.engine, work.volume, work.attempt)
+        let engine = work.engine
+        let volume = work.volume
+        let attempt = work.attempt
         if let findings = try await threads.run({ (_) throws(StorageStop) in try engine.begin(volume, as: attempt) }) { return findings }
         do throws(StorageStop) {
             if Task.isCancelled { throw .cancelled }

@@ -43,7 +43,9 @@ extension WireAccountState {
 extension WireSecondFactor {
     init(_ factor: SecondFactor) {
         self.init()
-        (secret, recoveryCodes, usedSteps) = (Data(factor.secret), factor.recoveryCodes.map { Data($0.bytes) }, factor.usedSteps)
+        secret = Data(factor.secret)
+        recoveryCodes = factor.recoveryCodes.map { Data($0.bytes) }
+        usedSteps = factor.usedSteps
     }
 
     func model() throws(WireError) -> SecondFactor {

@@ -64,7 +64,9 @@ extension WireAlertSettings {
 extension WireAlertCause {
     fileprivate init(_ cause: AlertCause) {
         self.init()
-        (subject, severity, message) = (cause.subject, cause.severity.rawValue, WireMessage(cause.message))
+        subject = cause.subject
+        severity = cause.severity.rawValue
+        message = WireMessage(cause.message)
         (extent, sinceMilliseconds) = (Int64(cause.extent), cause.since.milliseconds)
     }
 

@@ -28,7 +28,10 @@ extension WireBackupCommand {
         case .putPlan(let definition, let new): (putPlan, isNew) = (WireBackupPlanDefinition(definition), new)
         case .removePlan(let plan): removePlan = plan.text
         case .runPlan(let plan, let minute): runPlan = WireBackupRun(BackupRun(plan: plan, slot: minute))
-        case .backUp(let machine, let name, let isOn): (backUp, target, freezes) = (WireField.text(machine), name?.text ?? "", isOn)
+        case .backUp(let machine, let name, let isOn):
+            backUp = WireField.text(machine)
+            target = name?.text ?? ""
+            freezes = isOn
         case .begin(let work, let name): (begin, target) = (WireBackupWork(work), name.text)
         case .forget(let backups, let name, let known):
             (forget, target) = (.with { $0.ids = backups }, name.text)
@@ -59,16 +62,29 @@ extension WireBackupTargetDefinition {
     fileprivate init(_ definition: BackupTargetDefinition) {
         self.init()
         let access = definition.access
-        (name, identity, lockDays) = (definition.name.text, definition.identity, Int32(clamping: definition.lockDays))
-        (address, key, accessKey, secretAccessKey) = (access.address, access.key, access.accessKeyID, access.secretAccessKey)
-        (region, authority, privateKey, hostKeys) = (access.region, access.authority, access.privateKey, access.hostKeys)
+        name = definition.name.text
+        identity = definition.identity
+        lockDays = Int32(clamping: definition.lockDays)
+        address = access.address
+        key = access.key
+        accessKey = access.accessKeyID
+        secretAccessKey = access.secretAccessKey
+        region = access.region
+        authority = access.authority
+        privateKey = access.privateKey
+        hostKeys = access.hostKeys
         compresses = access.compresses
     }
 
     fileprivate func model() throws(WireError) -> BackupTargetDefinition {
         var access = BackupAccess(address: address, key: key)
-        (access.accessKeyID, access.secretAccessKey, access.region, access.authority) = (accessKey, secretAccessKey, region, authority)
-        (access.privateKey, access.hostKeys, access.compresses) = (privateKey, hostKeys, compresses)
+        access.accessKeyID = accessKey
+        access.secretAccessKey = secretAccessKey
+        access.region = region
+        access.authority = authority
+        access.privateKey = privateKey
+        access.hostKeys = hostKeys
+        access.compresses = compresses
         return BackupTargetDefinition(name: try WireField.backupName(name), access: access, identity: identity, lockDays: Int(lockDays))
     }
 }
@@ -77,10 +93,19 @@ extension WireBackupPlanDefinition {
     fileprivate init(_ plan: BackupPlanDefinition) {
         self.init()
         let (schedule, kept) = (plan.schedule, plan.retention)
-        (name, tags, targets) = (plan.name.text, plan.tags.map(\.description), plan.targets.map(\.text))
-        (minuteOfDay, everyHours, days) = (Int64(schedule.minuteOfDay), Int64(schedule.everyHours), Int64(schedule.days))
-        (last, daily, weekly, monthly) = (Int64(kept.last), Int64(kept.daily), Int64(kept.weekly), Int64(kept.monthly))
-        (timeZone, isOn, freezes) = (schedule.timeZone, plan.isOn, plan.freezes)
+        name = plan.name.text
+        tags = plan.tags.map(\.description)
+        targets = plan.targets.map(\.text)
+        minuteOfDay = Int64(schedule.minuteOfDay)
+        everyHours = Int64(schedule.everyHours)
+        days = Int64(schedule.days)
+        last = Int64(kept.last)
+        daily = Int64(kept.daily)
+        weekly = Int64(kept.weekly)
+        monthly = Int64(kept.monthly)
+        timeZone = schedule.timeZone
+        isOn = plan.isOn
+        freezes = plan.freezes
         if let test = plan.restoreTest { (testText, testSeconds) = (test.consoleText, Int64(test.timeoutSeconds)) }
         if let hours = plan.alertAfterHours { alertAfterHours = Int64(hours) }
     }
@@ -94,7 +119,9 @@ extension WireBackupPlanDefinition {
             schedule: BackupSchedule(minuteOfDay: Int(minuteOfDay), everyHours: Int(everyHours), days: Int(days), timeZone: timeZone),
             targets: try targets.converted(WireField.backupName),
             retention: BackupRetention(last: Int(last), daily: Int(daily), weekly: Int(weekly), monthly: Int(monthly)))
-        (plan.isOn, plan.freezes, plan.alertAfterHours) = (isOn, freezes, hasAlertAfterHours ? Int(alertAfterHours) : nil)
+        plan.isOn = isOn
+        plan.freezes = freezes
+        plan.alertAfterHours = hasAlertAfterHours ? Int(alertAfterHours) : nil
         if hasTestSeconds { plan.restoreTest = BackupTestSettings(consoleText: testText, timeoutSeconds: Int(testSeconds)) }
         return plan
     }
@@ -103,7 +130,9 @@ extension WireBackupPlanDefinition {
 extension WireBackupRun {
     fileprivate init(_ run: BackupRun, failures: Int = 0) {
         self.init()
-        (plan, slot, self.failures) = (run.plan.text, run.slot, Int32(failures))
+        plan = run.plan.text
+        slot = run.slot
+        self.failures = Int32(failures)
     }
 
     fileprivate func model() throws(WireError) -> BackupRun {
@@ -139,7 +168,9 @@ extension WireBackupWork {
 extension WireBackupFindings {
     init(_ found: BackupFindings) {
         self.init()
-        (backup, reading, isFrozen) = (found.backup, found.reading.rawValue, found.isFrozen)
+        backup = found.backup
+        reading = found.reading.rawValue
+        isFrozen = found.isFrozen
         (readMebibytes, addedMebibytes) = (Int64(found.read.count), Int64(found.added.count))
         (deleted, lockDays) = (Int32(clamping: found.deleted), Int32(clamping: found.lockDays))
     }
@@ -147,7 +178,10 @@ extension WireBackupFindings {
     func model() throws(WireError) -> BackupFindings {
         guard let way = BackupReading(rawValue: reading) else { throw .unknown("backup.reading") }
         var found = BackupFindings()
-        (found.reading, found.isFrozen, found.deleted, found.lockDays) = (way, isFrozen, Int(deleted), Int(lockDays))
+        found.reading = way
+        found.isFrozen = isFrozen
+        found.deleted = Int(deleted)
+        found.lockDays = Int(lockDays)
         found.backup = try WireField.backups(backup.isEmpty ? [] : [backup]).first ?? ""
         (found.read, found.added) = (try WireField.size(readMebibytes, "backup.read"), try WireField.size(addedMebibytes, "backup.added"))
         return found
@@ -160,7 +194,9 @@ extension WireBackupState {
         targets = table.targetsInOrder.map { target in
             .with {
                 ($0.definition, $0.home) = (WireBackupTargetDefinition(target.definition), target.home?.number ?? 0)
-                ($0.changedAt, $0.checks, $0.rejected) = (target.changedAt.number, Int64(target.checks), target.rejected)
+                $0.changedAt = target.changedAt.number
+                $0.checks = Int64(target.checks)
+                $0.rejected = target.rejected
                 ($0.checkedAt, $0.checkFailure) = (target.checkedAt.milliseconds, WireMessage(target.checkFailure))
                 ($0.expiredAt, $0.expiryFailure) = (target.expiredAt.milliseconds, WireMessage(target.expiryFailure))
                 ($0.isExpiryDue, $0.mayBeLocked) = (target.isExpiryDue, target.hasStaleLocks)
@@ -175,14 +211,20 @@ extension WireBackupState {
         }
         jobs = table.jobs.map { job in
             .with {
-                ($0.task, $0.target, $0.work) = (job.id.number, job.target.text, WireBackupWork(job.work))
-                ($0.server, $0.session, $0.attempt) = (job.server?.number ?? 0, job.session.number, Int32(job.attempt))
+                $0.task = job.id.number
+                $0.target = job.target.text
+                $0.work = WireBackupWork(job.work)
+                $0.server = job.server?.number ?? 0
+                $0.session = job.session.number
+                $0.attempt = Int32(job.attempt)
                 ($0.basis, $0.stop) = (job.basis, job.stop?.rawValue ?? "")
             }
         }
         results = table.allResults.map { result in
             .with {
-                ($0.machine, $0.target, $0.since) = (result.machine?.number ?? 0, result.target.text, result.since.milliseconds)
+                $0.machine = result.machine?.number ?? 0
+                $0.target = result.target.text
+                $0.since = result.since.milliseconds
                 ($0.failure, $0.failedAt) = (WireMessage(result.failure), result.failedAt.milliseconds)
                 $0.due = result.due.map { WireBackupRun($0.run, failures: $0.failures) }
                 if let good = result.good { $0.good = WireBackupFindings(good) }
@@ -211,7 +253,9 @@ extension WireBackupState {
         let jobs = try jobs.converted { (wire) throws(WireError) in
             var job = BackupJob(id: TaskID(wire.task), target: try WireField.backupName(wire.target), work: try wire.work.model())
             (job.server, job.session) = (wire.server == 0 ? nil : ServerID(wire.server), SessionNumber(wire.session))
-            (job.attempt, job.basis, job.stop) = (Int(wire.attempt), wire.basis, BackupJob.Stop(rawValue: wire.stop))
+            job.attempt = Int(wire.attempt)
+            job.basis = wire.basis
+            job.stop = BackupJob.Stop(rawValue: wire.stop)
             return job
         }
         let results = try results.converted { (wire) throws(WireError) in

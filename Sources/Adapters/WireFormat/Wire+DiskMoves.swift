@@ -13,7 +13,9 @@ extension WireVolumeMove {
 extension WireMovingGuest {
     init(_ guest: DiskMove.Guest) {
         self.init()
-        (machine, server, epoch) = (guest.machine.number, guest.server.number, guest.epoch.number)
+        machine = guest.machine.number
+        server = guest.server.number
+        epoch = guest.epoch.number
     }
 
     func model() throws(WireError) -> DiskMove.Guest {
@@ -35,7 +37,9 @@ extension WireDiskMove {
 extension WireDiskMigration {
     init(_ record: DiskMigration) {
         self.init()
-        (task, epoch, isCharged) = (record.task.number, record.epoch.number, record.isCharged)
+        task = record.task.number
+        epoch = record.epoch.number
+        isCharged = record.isCharged
         guest = WireMovingGuest(record.guest)
         volumes = record.volumes.map { WireVolumeMove($0) }
     }

@@ -22,7 +22,9 @@ extension WireExportedDisk {
 extension WireExportRequest {
     init(_ request: ExportRequest) {
         self.init()
-        (format, disks, isUefi) = (request.format.rawValue, request.disks.map { WireExportedDisk($0) }, request.isUEFI)
+        format = request.format.rawValue
+        disks = request.disks.map { WireExportedDisk($0) }
+        isUefi = request.isUEFI
         repository = WireField.text(request.repository)
         if let known = request.guest { guest = WireExportedGuest(known) }
     }
@@ -38,7 +40,9 @@ extension WireExportRequest {
 extension WireExportedGuest {
     fileprivate init(_ guest: ExportedGuest) {
         self.init()
-        (uuid, system, networks) = (WireUuid(guest.uuid), guest.system?.rawValue ?? "", guest.networks)
+        uuid = WireUuid(guest.uuid)
+        system = guest.system?.rawValue ?? ""
+        networks = guest.networks
     }
 
     fileprivate var model: ExportedGuest { ExportedGuest(uuid: uuid.model, system: GuestSystem(rawValue: system), networks: networks) }
@@ -49,7 +53,9 @@ extension WireExportRecipe {
         self.init()
         let hardware = recipe.hardware
         (format, disks) = (recipe.format.rawValue, recipe.disks.map { WireExportedDisk($0) })
-        (machineName, addresses, isUefi) = (hardware.name.text, hardware.addresses, hardware.isUEFI)
+        machineName = hardware.name.text
+        addresses = hardware.addresses
+        isUefi = hardware.isUEFI
         (memoryMebibytes, virtualCpus) = (Int64(hardware.size.memory.count), Int64(hardware.size.virtualCPUs))
         if let known = hardware.guest { guest = WireExportedGuest(known) }
     }

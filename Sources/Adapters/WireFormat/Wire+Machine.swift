@@ -31,9 +31,9 @@ extension WireMachineState {
         if let time = machine.bootedAt { bootedAtMilliseconds = time.milliseconds }
         if let saved = machine.nextStart {
             nextStart = .with {
-                ($0.configuration, $0.requirements, $0.epoch) = (
-                    saved.configuration, WireRequirements(saved.requirements), saved.epoch.number
-                )
+                $0.configuration = saved.configuration
+                $0.requirements = WireRequirements(saved.requirements)
+                $0.epoch = saved.epoch.number
             }
         }
         tags = machine.tags.sorted { $0.key < $1.key }.map { tag in

@@ -10,13 +10,23 @@ extension WireMaintain {
         case .rebootPool(let wish):
             rebootPool = .with {
                 $0.servers = wish.servers.map { WireField.text($0) }
-                ($0.isOnlyIfNeeded, $0.mayShutDown, $0.timeoutSeconds) = (wish.isOnlyIfNeeded, wish.mayShutDown, Int64(wish.timeoutSeconds))
+                $0.isOnlyIfNeeded = wish.isOnlyIfNeeded
+                $0.mayShutDown = wish.mayShutDown
+                $0.timeoutSeconds = Int64(wish.timeoutSeconds)
             }
         case .balance(let moves): balance = .with { $0.moves = moves.map(WirePlannedMove.init) }
         case .advance(let task, let step, let next):
-            advance = .with { ($0.task, $0.step, $0.next) = (task.number, Int64(step), next?.number ?? 0) }
+            advance = .with {
+                $0.task = task.number
+                $0.step = Int64(step)
+                $0.next = next?.number ?? 0
+            }
         case .giveUp(let task, let step, let cause):
-            giveUp = .with { ($0.task, $0.step, $0.cause) = (task.number, Int64(step), WireMessage(cause)) }
+            giveUp = .with {
+                $0.task = task.number
+                $0.step = Int64(step)
+                $0.cause = WireMessage(cause)
+            }
         case .report(let server, let session, let word):
             (report.server, report.session) = (server.number, session.number)
             switch word {
@@ -91,11 +101,18 @@ extension WireServerMaintenance {
 extension WireMaintenanceJob {
     init(_ job: MaintenanceJob) {
         self.init()
-        (task, kind, atOnce, stage) = (job.task.number, job.kind.rawValue, Int64(job.atOnce), job.stage.rawValue)
-        (server, step, moved) = (job.server?.number ?? 0, Int64(job.step), Int64(job.moved))
+        task = job.task.number
+        kind = job.kind.rawValue
+        atOnce = Int64(job.atOnce)
+        stage = job.stage.rawValue
+        server = job.server?.number ?? 0
+        step = Int64(job.step)
+        moved = Int64(job.moved)
         planned = job.planned.map(WirePlannedMove.init)
         running = job.running.map { part in .with { ($0.machine, $0.task) = (part.machine.number, part.task.number) } }
-        (retried, failed, toStop) = (job.retried.map(\.number), job.failed.map(\.number), job.toStop.map(\.number))
+        retried = job.retried.map(\.number)
+        failed = job.failed.map(\.number)
+        toStop = job.toStop.map(\.number)
         failure = WireMessage(job.failure)
         guard let known = job.reboot else { return }
         (reboot.remaining, reboot.done) = (known.remaining.map(\.number), known.done.map(\.number))
@@ -132,7 +149,9 @@ extension WireMaintenanceJob {
 extension WirePlannedMove {
     fileprivate init(_ move: PlannedMove) {
         self.init()
-        (machine, source, target) = (move.machine.number, move.source?.number ?? 0, move.target?.number ?? 0)
+        machine = move.machine.number
+        source = move.source?.number ?? 0
+        target = move.target?.number ?? 0
     }
 
     fileprivate var model: PlannedMove {

@@ -20,7 +20,9 @@ extension WireField {
 extension WireListChange {
     init<Element>(_ change: ListChange<Element>, _ text: (Element) -> String) {
         self.init()
-        (clears, added, removed) = (change.clears, change.added.map(text), change.removed.map(text))
+        clears = change.clears
+        added = change.added.map(text)
+        removed = change.removed.map(text)
     }
 
     func model<Element>(_ read: (String) throws(WireError) -> Element) throws(WireError) -> ListChange<Element> {
@@ -51,7 +53,10 @@ extension WireStaticAddress {
 extension WirePortObservation {
     init(_ port: PortObservation) {
         self.init()
-        (address, isFiltered, seen, dropped) = (port.address, port.isFiltered, port.seen.map(\.description), port.dropped.map(\.rawValue))
+        address = port.address
+        isFiltered = port.isFiltered
+        seen = port.seen.map(\.description)
+        dropped = port.dropped.map(\.rawValue)
     }
 
     func model() throws(WireError) -> PortObservation {
@@ -106,8 +111,13 @@ extension WireNetworkCommand {
         self.init()
         switch command {
         case .create(let name, let kind, let wanted):
-            (network, create, change) = (name.text, WireNetworkKind(kind), WireNetworkChange(wanted))
-        case .change(let name, let wanted): (network, set, change) = (name.text, true, WireNetworkChange(wanted))
+            network = name.text
+            create = WireNetworkKind(kind)
+            change = WireNetworkChange(wanted)
+        case .change(let name, let wanted):
+            network = name.text
+            set = true
+            change = WireNetworkChange(wanted)
         case .delete(let name): (network, delete) = (name.text, true)
         case .report(let server, let ports, let restored):
             report = .with {
@@ -135,7 +145,9 @@ extension WireNetworkCommand {
 extension WireCloudInit {
     init(_ settings: CloudInit) {
         self.init()
-        (hostName, user, userData) = (settings.hostName, settings.user, Data(settings.userData))
+        hostName = settings.hostName
+        user = settings.user
+        userData = Data(settings.userData)
         (keys, nameServers) = (WireTextList(settings.keys), WireTextList(settings.nameServers))
     }
 
@@ -195,7 +207,10 @@ extension WireGuestRequest {
 extension WireNetwork {
     fileprivate init(_ network: Network) {
         self.init()
-        (id, name, kind, changedAt) = (network.id.number, network.name.text, WireNetworkKind(network.kind), network.changedAt.number)
+        id = network.id.number
+        name = network.name.text
+        kind = WireNetworkKind(network.kind)
+        changedAt = network.changedAt.number
         if let value = network.mtu { mtu = UInt32(clamping: value) }
         (groups, isForEveryone) = (network.groups.map(\.number), network.isForEveryone)
         (ranges, gateways) = (network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description })

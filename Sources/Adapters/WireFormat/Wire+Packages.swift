@@ -8,8 +8,13 @@ extension WirePackageContents {
         self.init()
         members = contents.members.map { member in
             .with {
-                ($0.name, $0.format, $0.offset, $0.length) = (member.name, member.format.rawValue, member.offset, member.length)
-                ($0.isUnrecognised, $0.isPacked, $0.isCd) = (member.isUnrecognised, member.isPacked, member.isCD)
+                $0.name = member.name
+                $0.format = member.format.rawValue
+                $0.offset = member.offset
+                $0.length = member.length
+                $0.isUnrecognised = member.isUnrecognised
+                $0.isPacked = member.isPacked
+                $0.isCd = member.isCD
                 ($0.mebibytes, $0.firmware) = (Int64(member.size.count), member.firmware?.rawValue ?? "")
             }
         }
@@ -22,7 +27,9 @@ extension WirePackageContents {
             var member = PackageMember(
                 name: wire.name, format: format, offset: wire.offset, length: wire.length,
                 size: try WireField.size(wire.mebibytes, "package.mebibytes"))
-            (member.isUnrecognised, member.isPacked, member.isCD) = (wire.isUnrecognised, wire.isPacked, wire.isCd)
+            member.isUnrecognised = wire.isUnrecognised
+            member.isPacked = wire.isPacked
+            member.isCD = wire.isCd
             member.firmware = try word(wire.firmware, "package.firmware")
             return member
         }
@@ -33,7 +40,10 @@ extension WirePackageContents {
 extension WirePackagedMachine {
     fileprivate init(_ machine: PackagedMachine) {
         self.init()
-        (name, size, summary, configuration) = (machine.name, machine.size, machine.summary, machine.configuration)
+        name = machine.name
+        size = machine.size
+        summary = machine.summary
+        configuration = machine.configuration
         (mebibytes, virtualCpus) = (Int64(machine.memory.count), Int64(machine.virtualCPUs))
         (disks, drives) = (machine.disks, machine.drives)
         if let known = machine.uuid { uuid = WireUuid(known) }
@@ -57,7 +67,9 @@ extension WirePackagedMachine {
         var machine = PackagedMachine(
             name: name, memory: try WireField.size(mebibytes, "packaged_machine.mebibytes"),
             virtualCPUs: try WireField.amount(virtualCpus, "packaged_machine.virtual_cpus"))
-        (machine.size, machine.summary, machine.configuration) = (size, summary, configuration)
+        machine.size = size
+        machine.summary = summary
+        machine.configuration = configuration
         (machine.disks, machine.drives) = (disks, drives)
         machine.uuid = hasUuid ? uuid.model : nil
         machine.firmware = try word(firmware, "packaged_machine.firmware")

@@ -12,7 +12,9 @@ extension WireField {
 extension WireAvailability {
     init(_ settings: AvailabilitySettings) {
         self.init()
-        (isOn, leaseMilliseconds, slotChoice) = (settings.isOn, Int64(settings.leaseMilliseconds), settings.slotChoice.rawValue)
+        isOn = settings.isOn
+        leaseMilliseconds = Int64(settings.leaseMilliseconds)
+        slotChoice = settings.slotChoice.rawValue
         termsChangedAt = settings.termsChangedAt.number
         switch settings.slots {
         case .repository(let place)?: repository = WireRepositoryPlace(place)
@@ -69,7 +71,9 @@ extension WireAvailabilityChange {
 extension WireHolderReport {
     init(_ report: HolderReport) {
         self.init()
-        (state, seesSlots, asOf) = (report.state.rawValue, report.seesSlots, report.asOf.number)
+        state = report.state.rawValue
+        seesSlots = report.seesSlots
+        asOf = report.asOf.number
     }
 
     func model() throws(WireError) -> HolderReport {
@@ -111,7 +115,9 @@ extension WireServerLease {
         if let cause = lease.order { order = cause.rawValue }
         guard let known = lease.fence else { return }
         fence = .with {
-            ($0.boot, $0.session, $0.cause) = (WireUuid(known.boot), known.session.number, known.cause.rawValue)
+            $0.boot = WireUuid(known.boot)
+            $0.session = known.session.number
+            $0.cause = known.cause.rawValue
             $0.ended = known.ended.map { WireEndedPlacement($0) }
         }
     }

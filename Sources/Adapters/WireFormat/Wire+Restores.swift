@@ -4,7 +4,10 @@ import SwiftProtobuf
 extension WireBackupSource {
     init(_ source: BackupSource) {
         self.init()
-        (target, backup, disk, bytes) = (source.target.text, source.backup, source.disk, source.bytes)
+        target = source.target.text
+        backup = source.backup
+        disk = source.disk
+        bytes = source.bytes
     }
 
     func model() throws(WireError) -> BackupSource {
@@ -32,7 +35,9 @@ extension WireRestoreCommand {
             (machine, volumes) = (WireField.text(reference), disks.map { WireCreateVolume($0) })
             replace = .with { ($0.change, $0.keepsDisks) = (WireChangeConfiguration(change), keepsDisks) }
         case .attach(let reference, let change, let disk):
-            (machine, volumes, attach) = (WireField.text(reference), [WireCreateVolume(disk)], WireChangeDevice(change))
+            machine = WireField.text(reference)
+            volumes = [WireCreateVolume(disk)]
+            attach = WireChangeDevice(change)
         case .test(let reference, let copy, let probe):
             machine = WireField.text(reference)
             test = .with { ($0.copy, $0.probe) = (WireCreateMachine(copy), WireRestoreProbe(probe)) }
@@ -73,13 +78,20 @@ extension WireRestoreCommand {
 extension WireRestoreJob {
     init(_ job: RestoreJob) {
         self.init()
-        (id, machine, requester, volumes) = (job.id.number, job.machine.number, WirePrincipal(job.requester), job.volumes.map(\.number))
+        id = job.id.number
+        machine = job.machine.number
+        requester = WirePrincipal(job.requester)
+        volumes = job.volumes.map(\.number)
         switch job.purpose {
         case .replace(let change, let keepsDisks):
             replace = .with { ($0.change, $0.keepsDisks) = (WireChangeConfiguration(change), keepsDisks) }
         case .attach(let change): attach = WireChangeDevice(change)
         case .test(let original, let backup, let probe):
-            test = .with { ($0.original, $0.backup, $0.probe) = (original.number, backup, WireRestoreProbe(probe)) }
+            test = .with {
+                $0.original = original.number
+                $0.backup = backup
+                $0.probe = WireRestoreProbe(probe)
+            }
         }
         switch job.step {
         case .fetching: fetching = true
@@ -120,7 +132,9 @@ extension WireRestoreJob {
 extension WireRestoreTestResult {
     init(_ test: RestoreTestResult) {
         self.init()
-        (machine, backup, timeMilliseconds) = (test.machine.number, test.backup, test.time.milliseconds)
+        machine = test.machine.number
+        backup = test.backup
+        timeMilliseconds = test.time.milliseconds
         if let cause = test.failure { failure = WireMessage(cause) }
     }
 

@@ -50,7 +50,9 @@ extension WireNewSnapshot {
 
     func model() throws(WireError) -> SnapshotDefinition {
         var definition = SnapshotDefinition(name: try WireField.machineName(name, "snapshot.name"))
-        (definition.description, definition.freezes, definition.hasMemory) = (description_p, freezes, withMemory)
+        definition.description = description_p
+        definition.freezes = freezes
+        definition.hasMemory = withMemory
         definition.lifetimeSeconds = hasLifetimeSeconds ? lifetimeSeconds : nil
         return definition
     }
@@ -59,9 +61,18 @@ extension WireNewSnapshot {
 extension WireMachineSnapshot {
     init(_ snapshot: MachineSnapshot) {
         self.init()
-        (id, machine, name, description_p) = (snapshot.id.number, snapshot.machine.number, snapshot.name.text, snapshot.description)
+        id = snapshot.id.number
+        machine = snapshot.machine.number
+        name = snapshot.name.text
+        description_p = snapshot.description
         (configuration, requirements) = (snapshot.configuration, WireRequirements(snapshot.requirements))
-        disks = snapshot.disks.map { disk in .with { ($0.volume, $0.name, $0.path) = (disk.volume.number, disk.name.text, disk.path) } }
+        disks = snapshot.disks.map { disk in
+            .with {
+                $0.volume = disk.volume.number
+                $0.name = disk.name.text
+                $0.path = disk.path
+            }
+        }
         if let volume = snapshot.memory?.volume { memory = volume.number }
         if let origin = snapshot.memory?.origin { memoryOrigin = WireSavedState(origin) }
         (consistency, createdAt) = (snapshot.consistency.rawValue, snapshot.createdAt.milliseconds)
@@ -98,7 +109,9 @@ extension WireSnapshotWork {
         case .resuming(let task): resuming = task.number
         case .failed: failed = true
         }
-        (epoch, freezes, resumes) = (work.epoch.number, work.freezes, work.resumes)
+        epoch = work.epoch.number
+        freezes = work.freezes
+        resumes = work.resumes
         if let known = work.failure { failure = WireMessage(known) }
         if let known = work.rollback { rollback = WirePendingRollback(known) }
     }
@@ -125,7 +138,9 @@ extension WireSnapshotWork {
 extension WirePendingRollback {
     init(_ rollback: PendingRollback) {
         self.init()
-        (target, configuration, requirements) = (rollback.target.text, rollback.configuration, WireRequirements(rollback.requirements))
+        target = rollback.target.text
+        configuration = rollback.configuration
+        requirements = WireRequirements(rollback.requirements)
         disks = rollback.disks.map { disk in
             .with {
                 ($0.volume, $0.name) = (disk.volume.number, disk.name.text)

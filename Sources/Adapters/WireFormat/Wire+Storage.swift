@@ -199,7 +199,9 @@ extension WireCreateVolume {
         kind = definition.kind.rawValue
         repository = WireField.text(definition.repository)
         origin = WireVolumeOrigin(definition.origin)
-        (isRaw, isFirstBoot, isPrivate) = (definition.isRaw, definition.isFirstBoot, definition.isPrivate)
+        isRaw = definition.isRaw
+        isFirstBoot = definition.isFirstBoot
+        isPrivate = definition.isPrivate
         if let reference = definition.group { group = WireField.text(reference) }
     }
 
@@ -207,7 +209,9 @@ extension WireCreateVolume {
         var definition = VolumeDefinition(
             name: try WireField.volumeName(name), kind: try WireField.volumeKind(kind), repository: try WireField.repository(repository),
             origin: try origin.model(), group: hasGroup ? try WireField.group(group) : nil)
-        (definition.isRaw, definition.isFirstBoot, definition.isPrivate) = (isRaw, isFirstBoot, isPrivate)
+        definition.isRaw = isRaw
+        definition.isFirstBoot = isFirstBoot
+        definition.isPrivate = isPrivate
         return definition
     }
 }

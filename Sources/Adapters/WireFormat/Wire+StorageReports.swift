@@ -60,7 +60,13 @@ extension WireDisksResolved {
         self.init()
         self.machine = machine.number
         self.server = server?.number ?? 0
-        self.claims = claims.map { claim in .with { ($0.path, $0.parts, $0.files) = (claim.path, claim.parts.map(\.text), claim.files) } }
+        self.claims = claims.map { claim in
+            .with {
+                $0.path = claim.path
+                $0.parts = claim.parts.map(\.text)
+                $0.files = claim.files
+            }
+        }
     }
 
     var model: [DiskClaim] { claims.map { DiskClaim(path: $0.path, parts: $0.parts.map { DiskPart($0) }, files: $0.files) } }

@@ -87,7 +87,10 @@ extension WireVolumeState {
         isFirstBoot = volume.isFirstBoot
         reservedMebibytes = Int64(volume.reserved.count)
         changedAt = volume.changedAt.number
-        (createdAt, wasReady, isRaw, uploadBytes) = (volume.createdAt.milliseconds, volume.wasReady, volume.isRaw, volume.uploadBytes)
+        createdAt = volume.createdAt.milliseconds
+        wasReady = volume.wasReady
+        isRaw = volume.isRaw
+        uploadBytes = volume.uploadBytes
         if let machine = volume.madeWith { madeWith = machine.number }
         if let mark = volume.export { export = WireExportMark(mark) }
     }
@@ -101,7 +104,9 @@ extension WireVolumeState {
             owner: owners.owner, group: owners.group, isApproved: isApproved, isFirstBoot: isFirstBoot,
             reserved: try WireField.size(reservedMebibytes, "volume.reserved_mebibytes"), changedAt: LogIndex(changedAt))
         (volume.createdAt, volume.madeWith) = (PoolTime(milliseconds: createdAt), hasMadeWith ? VirtualMachineID(madeWith) : nil)
-        (volume.wasReady, volume.isRaw, volume.uploadBytes) = (wasReady, isRaw, uploadBytes)
+        volume.wasReady = wasReady
+        volume.isRaw = isRaw
+        volume.uploadBytes = uploadBytes
         if hasExport { volume.export = try export.model() }
         return volume
     }

@@ -38,7 +38,9 @@ struct ProgressKeeper: Sendable {
             leader != sentTo || tasks.count != sent.count || !zip(tasks, sent).allSatisfy { $0.task == $1.task && $0.phase == $1.phase }
         let isDue = sentAt.map { pass.now - $0 >= .seconds(1) } ?? true
         guard hasChanged || isDue else { return }
-        (sent, sentAt, sentTo) = (tasks, pass.now, leader)
+        sent = tasks
+        sentAt = pass.now
+        sentTo = leader
         if leader == pass.server {
             receive(tasks, session: session, of: pass.server, state, pass)
         } else {

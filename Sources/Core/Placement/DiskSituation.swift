@@ -228,7 +228,9 @@ struct DiskContest: Hashable, Sendable {
     init(_ path: String, _ disks: DiskSituation, _ candidates: [PlacementCandidate]) {
         self.path = path
         storages = candidates.map { candidate in candidate.facts.flatMap { disks.storage(of: path, on: $0) } }
-        var (count, identity, isMixed) = (0, String?.none, false)
+        var count = 0
+        var identity = String?.none
+        var isMixed = false
         for case let storage? in storages {
             count += 1
             guard case .identified(let found) = storage else { continue }

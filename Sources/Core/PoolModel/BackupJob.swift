@@ -80,7 +80,11 @@ package struct BackupJob: Hashable, Sendable {
     package var basis: UInt64 = 0
     package var stop: Stop?
 
-    package init(id: TaskID, target: BackupName, work: BackupWork) { (self.id, self.target, self.work) = (id, target, work) }
+    package init(id: TaskID, target: BackupName, work: BackupWork) {
+        self.id = id
+        self.target = target
+        self.work = work
+    }
 }
 
 /// The way in which a backup has found the changes of its disks.
@@ -141,7 +145,9 @@ package struct BackupResult: Hashable, Sendable {
     package var due: [Due] = []
 
     package init(machine: VirtualMachineID?, target: BackupName, since: PoolTime) {
-        (self.machine, self.target, self.since) = (machine, target, since)
+        self.machine = machine
+        self.target = target
+        self.since = since
     }
 }
 
@@ -168,5 +174,9 @@ package struct BackupOperation: Hashable, Sendable {
     /// The retention of each plan that has this target.
     package var retention: [BackupName: BackupRetention] = [:]
 
-    package init(work: BackupWork, target: BackupTarget, pool: PoolSummary) { (self.work, self.target, self.pool) = (work, target, pool) }
+    package init(work: BackupWork, target: BackupTarget, pool: PoolSummary) {
+        self.work = work
+        self.target = target
+        self.pool = pool
+    }
 }

@@ -18,7 +18,10 @@ package struct BackupSchedule: Hashable, Sendable {
     package var timeZone: String
 
     package init(minuteOfDay: Int, everyHours: Int = 24, days: Int = Self.everyDay, timeZone: String = "UTC") {
-        (self.minuteOfDay, self.everyHours, self.days, self.timeZone) = (minuteOfDay, everyHours, days, timeZone)
+        self.minuteOfDay = minuteOfDay
+        self.everyHours = everyHours
+        self.days = days
+        self.timeZone = timeZone
     }
 
     package var isValid: Bool {
@@ -71,7 +74,10 @@ package struct BackupRetention: Hashable, Sendable {
     package var monthly: Int
 
     package init(last: Int = 0, daily: Int = 0, weekly: Int = 0, monthly: Int = 0) {
-        (self.last, self.daily, self.weekly, self.monthly) = (last, daily, weekly, monthly)
+        self.last = last
+        self.daily = daily
+        self.weekly = weekly
+        self.monthly = monthly
     }
 
     package var isValid: Bool {
@@ -135,7 +141,11 @@ package struct BackupPlanDefinition: Hashable, Sendable {
     package var alertAfterHours: Int?
 
     package init(name: BackupName, tags: [TagSelector], schedule: BackupSchedule, targets: [BackupName], retention: BackupRetention) {
-        (self.name, self.tags, self.schedule, self.targets, self.retention) = (name, tags, schedule, targets, retention)
+        self.name = name
+        self.tags = tags
+        self.schedule = schedule
+        self.targets = targets
+        self.retention = retention
     }
 
     package func selects(_ machine: VirtualMachine) -> Bool { tags.isEmpty || tags.contains { $0.selects(machine.tags) } }
@@ -171,7 +181,10 @@ package struct BackupPlan: Hashable, Sendable {
     package var changedAt: LogIndex
 
     package init(_ definition: BackupPlanDefinition, lastSlot: Int64? = nil, ranAt: PoolTime, changedAt: LogIndex) {
-        (self.definition, self.lastSlot, self.ranAt, self.changedAt) = (definition, lastSlot, ranAt, changedAt)
+        self.definition = definition
+        self.lastSlot = lastSlot
+        self.ranAt = ranAt
+        self.changedAt = changedAt
     }
 
     package var name: BackupName { definition.name }

@@ -78,7 +78,10 @@ package struct BackupTargetDefinition: Hashable, Sendable {
     package var lockDays: Int
 
     package init(name: BackupName, access: BackupAccess, identity: String, lockDays: Int = 0) {
-        (self.name, self.access, self.identity, self.lockDays) = (name, access, identity, lockDays)
+        self.name = name
+        self.access = access
+        self.identity = identity
+        self.lockDays = lockDays
     }
 }
 
@@ -106,7 +109,10 @@ package struct BackupTarget: Hashable, Sendable {
     package var rejected: [String] = []
 
     package init(_ definition: BackupTargetDefinition, home: ServerID?, changedAt: LogIndex, checkedAt: PoolTime) {
-        (self.definition, self.home, self.changedAt, self.checkedAt) = (definition, home, changedAt, checkedAt)
+        self.definition = definition
+        self.home = home
+        self.changedAt = changedAt
+        self.checkedAt = checkedAt
     }
 
     package var name: BackupName { definition.name }
@@ -123,7 +129,10 @@ extension BackupAccess {
     /// The access without its key and its credentials.
     package var withoutSecrets: BackupAccess {
         var shown = self
-        (shown.key, shown.accessKeyID, shown.secretAccessKey, shown.privateKey) = ("", "", "", "")
+        shown.key = ""
+        shown.accessKeyID = ""
+        shown.secretAccessKey = ""
+        shown.privateKey = ""
         return shown
     }
 

@@ -63,7 +63,9 @@ package struct CloudInit: Hashable, Sendable {
 
     package func changed(by change: CloudInitChange) -> CloudInit {
         var changed = self
-        (changed.hostName, changed.user, changed.keys) = (change.hostName ?? hostName, change.user ?? user, change.keys ?? keys)
+        changed.hostName = change.hostName ?? hostName
+        changed.user = change.user ?? user
+        changed.keys = change.keys ?? keys
         (changed.nameServers, changed.userData) = (change.nameServers ?? nameServers, change.userData ?? userData)
         return changed
     }
@@ -119,7 +121,9 @@ package struct CloudInit: Hashable, Sendable {
 
     private static func bytes(ofBase64 text: Substring) -> [UInt8]? {
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-        var (bytes, bits, count) = ([UInt8](), 0, 0)
+        var bytes = [UInt8]()
+        var bits = 0
+        var count = 0
         for digit in text.utf8.prefix(while: { $0 != UInt8(ascii: "=") }) {
             guard let value = alphabet.firstIndex(of: digit) else { return nil }
             (bits, count) = ((bits << 6 | value) & 0xFFFF, count + 6)

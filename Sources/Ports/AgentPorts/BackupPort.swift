@@ -32,7 +32,9 @@ package struct BackupListing: Sendable {
     package let failure: Message?
 
     package init(target: BackupName, backups: [ListedBackup], failure: Message? = nil) {
-        (self.target, self.backups, self.failure) = (target, backups, failure)
+        self.target = target
+        self.backups = backups
+        self.failure = failure
     }
 }
 

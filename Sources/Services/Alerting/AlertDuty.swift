@@ -62,8 +62,13 @@ package actor AlertDuty: AlertPort {
         on server: ServerID, pool: any PoolGateway, clock: any ClockPort, directory: DataDirectory, courier: AlertCourier = AlertCourier(),
         log: Logger, certificates: @escaping CertificateEnds
     ) {
-        (self.server, self.pool, self.clock, self.directory) = (server, pool, clock, directory)
-        (self.courier, self.log, self.certificates) = (courier, log, certificates)
+        self.server = server
+        self.pool = pool
+        self.clock = clock
+        self.directory = directory
+        self.courier = courier
+        self.log = log
+        self.certificates = certificates
         do {
             let bytes = try directory.read(Self.file(in: directory), limit: 4_096)
             lostMajority = LostMajority(try APIJSON.decode([LostMajority.Record].self, from: Data(bytes)).first)
@@ -94,7 +99,9 @@ package actor AlertDuty: AlertPort {
 
     /// Compares the causes with the list once.
     func review() async {
-        let (server, now, ends) = (server, clock.now(), certificates())
+        let server = server
+        let now = clock.now()
+        let ends = certificates()
         let recent = room.flatMap { now.monotonic - $0.checked < Self.roomInterval ? $0 : nil }
         let read = await pool.read(.stale) { state, context in
             let (causes, isMaster) = (AlertCauses(state, at: now.wall), context.mastership.isMaster)
@@ -182,9 +189,9 @@ package actor AlertDuty: AlertPort {
 
     package func test() async -> [(way: AlertWay, failure: Message?)] {
         guard let desk = await desk() else { return [] }
-        let (letter, settings, time) = (
-            AlertLetter(pool: desk.pool, server: desk.server, fitting: []), desk.table.settings, clock.now().wall
-        )
+        let letter = AlertLetter(pool: desk.pool, server: desk.server, fitting: [])
+        let settings = desk.table.settings
+        let time = clock.now().wall
         var results: [AlertWay: AlertDelivery] = [:]
         await withTaskGroup(of: (AlertWay, AlertDelivery).self) { group in
             for way in settings.ways {

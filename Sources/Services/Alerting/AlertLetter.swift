@@ -18,7 +18,9 @@ struct AlertLetter: Sendable {
 
     /// Takes as many of the alerts as fit, from the first one on.
     init(pool: String, server: String, fitting waiting: [Alert]) {
-        (self.pool, self.server, alerts) = (pool, server, Array(waiting.prefix(Self.mostAlerts)))
+        self.pool = pool
+        self.server = server
+        alerts = Array(waiting.prefix(Self.mostAlerts))
         while alerts.count > 1, json.count > ChildProgram.inputLimit { alerts.removeLast() }
     }
 

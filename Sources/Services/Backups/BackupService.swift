@@ -23,7 +23,11 @@ package actor BackupService: BackupPort {
     private var unknownZones: Set<String> = []
 
     package init(on server: ServerID, store: any BackupStorePort, captures: any CapturePort, clock: any ClockPort, log: Logger) {
-        (self.server, self.store, self.captures, self.clock, self.log) = (server, store, captures, clock, log)
+        self.server = server
+        self.store = store
+        self.captures = captures
+        self.clock = clock
+        self.log = log
         catalog = BackupCatalog(store: store, clock: clock)
     }
 

@@ -206,6 +206,8 @@ extension BackupFindings {
     fileprivate init(_ receipt: BackupReceipt) {
         self.init()
         func rounded(_ bytes: Int64) -> Mebibytes { Mebibytes(Int((min(max(0, bytes), 1 << 60) + (1 << 20) - 1) >> 20)) }
-        (backup, read, added) = (receipt.backup.id, rounded(receipt.readBytes), rounded(receipt.addedBytes))
+        backup = receipt.backup.id
+        read = rounded(receipt.readBytes)
+        added = rounded(receipt.addedBytes)
     }
 }

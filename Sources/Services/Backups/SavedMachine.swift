@@ -35,9 +35,9 @@ package struct SavedMachine: Codable, Hashable, Sendable {
         tags = machine.tags.map { "\($0.key)=\($0.value)" }.sorted()
         preferredServers = machine.preferredServers.compactMap { state.nameOfServer($0)?.text }
         (autostart, startOrder) = (machine.autostart.isOn, machine.autostart.order)
-        (startDelaySeconds, protection, isLocked) = (
-            machine.autostart.delay.components.seconds, machine.protection.rawValue, machine.isLocked
-        )
+        startDelaySeconds = machine.autostart.delay.components.seconds
+        protection = machine.protection.rawValue
+        isLocked = machine.isLocked
         guest = SavedGuest(machine, withSecrets: true)
         let needs = machine.requirements
         var kept = KeptValues(

@@ -136,7 +136,9 @@ package struct SavedPool: Codable, Hashable, Sendable {
             case .bridge(let device), .vlan(_, let device): saved.bridge = device.text
             case .private: break
             }
-            (settings.mtu, settings.everyone, settings.addGroups) = (network.mtu, network.isForEveryone, network.groups.compactMap(name))
+            settings.mtu = network.mtu
+            settings.everyone = network.isForEveryone
+            settings.addGroups = network.groups.compactMap(name)
             (settings.ranges, settings.gateways) = (
                 network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description }
             )

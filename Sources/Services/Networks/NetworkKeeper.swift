@@ -26,7 +26,10 @@ package actor NetworkKeeper {
 
     /// - Parameter stored: the state in the agent's own log.
     package init(on server: ServerID, stored: PoolState, host: any NetworkPort, log: Logger) {
-        (self.server, self.host, self.log, networks) = (server, host, log, stored.networks.all)
+        self.server = server
+        self.host = host
+        self.log = log
+        networks = stored.networks.all
         let facts = stored.servers[server]?.facts
         former = ((facts?.bridges ?? []).filter { stored.networks[$0.name]?.name.text == $0.name }, facts?.networkFaults ?? [])
     }

@@ -20,7 +20,10 @@ package final class NetworkedHypervisor: HypervisorPort {
 
     /// - Parameter seeds: nil if the guests of this hypervisor read no disks.
     package init(_ base: any HypervisorPort, keeper: NetworkKeeper, host: any NetworkPort, seeds: (any SeedPort)?) {
-        (self.base, self.keeper, self.host, self.seeds) = (base, keeper, host, seeds)
+        self.base = base
+        self.keeper = keeper
+        self.host = host
+        self.seeds = seeds
     }
 
     /// Must be called before the agent runs.
@@ -114,7 +117,9 @@ package final class NetworkedHypervisor: HypervisorPort {
                     "The machine has a disk \(CloudInit.device), but cloud-init needs that name. Give the disk another name.")
             }
             var disk = DiskConfiguration()
-            (disk.virtualDevice, disk.access, disk.target) = (CloudInit.device, .read, try await seeds.write(seed))
+            disk.virtualDevice = CloudInit.device
+            disk.access = .read
+            disk.target = try await seeds.write(seed)
             settings.disks.append(disk)
             edits.append(ValueEdit("disk", .list(settings.devices([]).prefix(settings.disks.count).map { .text($0.element) })))
         }

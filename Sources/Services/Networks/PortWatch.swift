@@ -58,7 +58,10 @@ package actor PortWatch {
 
     /// - Parameter stored: the state in the agent's own log. It counts until the agent has applied as much.
     package init(on server: ServerID, stored: PoolState, host: any NetworkPort, seeds: (any SeedPort)?, log: Logger) {
-        (self.server, self.host, self.seeds, self.log) = (server, host, seeds, log)
+        self.server = server
+        self.host = host
+        self.seeds = seeds
+        self.log = log
         guests = Guests(on: server, stored, after: nil)
     }
 
@@ -78,7 +81,9 @@ package actor PortWatch {
     private func follow(_ pool: any PoolGateway, send: (PoolCommand) -> Void) async {
         var (isDue, isCurrent) = (true, false)
         repeat {
-            let (server, former, isNewer) = (server, guests, isCurrent)
+            let server = server
+            let former = guests
+            let isNewer = isCurrent
             let read = await pool.read(.stale) { state, _ -> Guests? in
                 // The last entries of the stored log may never be committed, but others take their places.
                 guard let former else { return Guests(on: server, state, after: nil) }

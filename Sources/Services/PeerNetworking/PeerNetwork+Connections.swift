@@ -73,7 +73,9 @@ extension PeerNetwork {
     }
 
     private func introduce(_ id: PeerConnectionID, on channel: PeerChannel) {
-        let (pool, server, generation) = (configuration.pool, configuration.server, configuration.generation)
+        let pool = configuration.pool
+        let server = configuration.server
+        let generation = configuration.generation
         let isDismissal = connections[id]?.server.map { dismissed[$0] != nil } ?? false
         let hello = PeerHello(
             pool: pool, server: server, channel: channel, generation: generation, address: configuration.announcedAddress,

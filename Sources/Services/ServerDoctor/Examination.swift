@@ -16,7 +16,9 @@ package struct Examination: Sendable {
     /// The time limits for questions to agents. The command must end soon if they are down.
     private static var limits: ClientLimits {
         var limits = ClientLimits()
-        (limits.connect, limits.attempt, limits.timeout) = (.seconds(5), .seconds(10), .zero)
+        limits.connect = .seconds(5)
+        limits.attempt = .seconds(10)
+        limits.timeout = .zero
         return limits
     }
 

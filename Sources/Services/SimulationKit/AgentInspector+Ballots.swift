@@ -69,7 +69,9 @@ extension RaftConfiguration {
         func isQuorum(_ set: UInt32, of halves: [UInt32]) -> Bool {
             halves.allSatisfy { 2 * (set & $0).nonzeroBitCount > $0.nonzeroBitCount }
         }
-        let (mine, theirs, all) = (halves(self), halves(other), UInt32(1) << UInt32(everyone.count) - 1)
+        let mine = halves(self)
+        let theirs = halves(other)
+        let all = UInt32(1) << UInt32(everyone.count) - 1
         return !(0...all).contains { isQuorum($0, of: mine) && isQuorum(all & ~$0, of: theirs) }
     }
 }

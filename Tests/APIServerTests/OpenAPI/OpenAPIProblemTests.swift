@@ -150,7 +150,9 @@ struct OpenAPIProblemTests {
     @Test("for conflicts of snapshots")
     func conflictsOfSnapshots() async throws {
         let storage = try await StorageScene()
-        let (scene, list, name) = (storage.scene, "/v1/vms/web01/snapshots", #"{"name": "before-update"}"#)
+        let scene = storage.scene
+        let list = "/v1/vms/web01/snapshots"
+        let name = #"{"name": "before-update"}"#
         try await storage.end(try await storage.createMachine(#"{"name": "web01", "memoryMiB": 64, "disks": [{"sizeMiB": 9}]}"#).task)
         try await storage.end(try await scene.send("POST", list, name).document(TaskBegunDocument.self).task.id)
 

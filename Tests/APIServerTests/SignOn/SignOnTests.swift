@@ -185,7 +185,9 @@ struct SignOnTests {
 
     @Test("the directory decides about role and groups at each login, and leaves other groups alone")
     func followsDirectory() async throws {
-        let (lab, ward, own) = (try #require(GroupName("lab")), try #require(GroupName("ward")), try #require(GroupName("own")))
+        let lab = try #require(GroupName("lab"))
+        let ward = try #require(GroupName("ward"))
+        let own = try #require(GroupName("own"))
         let provider = FakeSignOn(Self.person(role: .role(.manager), groups: [lab], managed: [lab, ward]))
         let scene = try await connected(provider)
         for name in [lab, ward, own] { await scene.gateway.apply(.createGroup(GroupDefinition(name: name)), Scene.admin) }

@@ -29,11 +29,18 @@ struct ImportRouteTests {
         var members = ["boot.vmdk", "data.vmdk", "setup.iso"].map { PackageMember(name: $0, format: .raw, length: 10, size: Mebibytes(40)) }
         (members[0].firmware, members[2].isCD) = (.uefi, true)
         var small = PackagedMachine(name: "ERP #2", memory: Mebibytes(512), virtualCPUs: 1)
-        (small.size, small.summary, small.uuid, small.system) = ("small", "It's \"ours\"", UniqueIdentifier(Self.uuid), .windows)
-        (small.disks, small.drives, small.omissions) = (["boot.vmdk"], ["setup.iso"], [.init(.device, "Floppy")])
+        small.size = "small"
+        small.summary = "It's \"ours\""
+        small.uuid = UniqueIdentifier(Self.uuid)
+        small.system = .windows
+        small.disks = ["boot.vmdk"]
+        small.drives = ["setup.iso"]
+        small.omissions = [.init(.device, "Floppy")]
         small.interfaces = [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ")]
         var large = small
-        (large.size, large.virtualCPUs, large.disks) = ("large", 4, ["boot.vmdk", "data.vmdk"])
+        large.size = "large"
+        large.virtualCPUs = 4
+        large.disks = ["boot.vmdk", "data.vmdk"]
         try await storage.make(
             #"{"name": "erp.ova", "kind": "package", "upload": {"bytes": 100}}"#, as: "ulla",
             StorageFindings(size: Mebibytes(1), contents: PackageContents(members: members, machines: [small, large])))

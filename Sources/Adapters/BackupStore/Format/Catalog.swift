@@ -41,7 +41,9 @@ struct Catalog {
 
     /// Nil for a snapshot of another program, and for one with facts that this module would not write.
     private static func read(_ snapshot: Snapshot) -> (backup: StoredBackup, replaces: String?)? {
-        var (facts, labels, disks) = ([String: String](), [String: String](), [StoredBackup.Disk]())
+        var facts = [String: String]()
+        var labels = [String: String]()
+        var disks = [StoredBackup.Disk]()
         for tag in snapshot.tags ?? [] {
             let parts = tag.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(Names.unescaped)
             guard parts.count == 2, parts.allSatisfy({ $0.utf8.count <= textBytes }) else { continue }

@@ -48,7 +48,9 @@ struct Manifest: Codable, Equatable {
 
     init(_ content: BackupContent) {
         (kind, identifier) = (content.subject.kind.rawValue, content.subject.identifier.description)
-        (name, labels, time) = (content.subject.name, content.subject.labels, content.time.milliseconds)
+        name = content.subject.name
+        labels = content.subject.labels
+        time = content.time.milliseconds
         disks = content.disks.map { image in
             var runs: [[Int64]] = []
             for (index, stamp) in image.stamps.enumerated() where stamp != 0 {

@@ -52,7 +52,10 @@ struct Restic {
             options += ["--cache-dir", cache, "--cleanup-cache"]
         }
         folder = if case .folder = address { address.text } else { nil }
-        (self.call, self.bucket, self.options, self.variables) = (call, bucket, options, variables)
+        self.call = call
+        self.bucket = bucket
+        self.options = options
+        self.variables = variables
     }
 
     /// - Parameter launcher: the words of a program that ends by running restic.

@@ -77,7 +77,9 @@ struct WatchedProgram {
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 * 1_024, alignment: 16)
         defer { buffer.deallocate() }
         var open = [output, errorOutput].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-        var (errors, lines, watch) = ([UInt8](), LineSplitter(), StallWatch(process: process))
+        var errors = [UInt8]()
+        var lines = LineSplitter()
+        var watch = StallWatch(process: process)
         while true {
             try stop.check()
             if let failure = view?.failure { throw failure }

@@ -50,7 +50,10 @@ struct OVFDescriptor {
     }
 
     private init(_ levels: [XMLElement], isAlone: Bool, _ folder: PackageFolder) throws(VolumeError) {
-        (self.folder, self.levels, self.isAlone, system) = (folder, levels, isAlone, levels[levels.count - 1])
+        self.folder = folder
+        self.levels = levels
+        self.isAlone = isAlone
+        system = levels[levels.count - 1]
         let sections = system.sections("VirtualHardwareSection")
         let forXen = sections.first { $0.child("System")?.value("VirtualSystemType")?.lowercased().contains("xen") == true }
         hardware = forXen ?? sections.first ?? XMLElement(name: "", attributes: [:])

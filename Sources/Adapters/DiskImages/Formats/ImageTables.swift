@@ -31,7 +31,9 @@ struct ImageTables {
         let header = Fields(bytes: try image.bytes(at: 0, count: 80), order: .big)
         let (bits, size) = (UInt64(header.number(at: 20, as: UInt32.self)), header.number(at: 24, as: UInt64.self))
         let hasSubclusters = header.number(at: 4, as: UInt32.self) == 3 && header.number(at: 72, as: UInt64.self) & 1 << 4 != 0
-        let (cluster, step, offsets): (UInt64, Int, UInt64) = (1 << bits, hasSubclusters ? 16 : 8, 0x00FF_FFFF_FFFF_FE00)
+        let cluster: UInt64 = 1 << bits
+        let step: Int = hasSubclusters ? 16 : 8
+        let offsets: UInt64 = 0x00FF_FFFF_FFFF_FE00
         let first = try table(at: header.number(at: 40), UInt64(header.number(at: 36, as: UInt32.self)) * 8, .big)
         for index in 0..<first.bytes.count / 8 {
             let place = first.number(at: index * 8, as: UInt64.self) & offsets

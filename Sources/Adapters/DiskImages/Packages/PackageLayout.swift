@@ -26,7 +26,9 @@ package struct PackageLayout: Sendable {
     ///   - sizes: the sizes of the disks.
     ///   - seconds: the time of the files, since 1970.
     package init(_ hardware: ExportedHardware, sizes: [Mebibytes], seconds: Int64) {
-        (self.hardware, self.sizes, self.seconds) = (hardware, sizes, seconds)
+        self.hardware = hardware
+        self.sizes = sizes
+        self.seconds = seconds
     }
 
     /// The place of the header of the first image.

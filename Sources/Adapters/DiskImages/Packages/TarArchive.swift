@@ -140,7 +140,9 @@ struct TarReader {
         guard records["GNU.sparse.major"] == "1" else {
             throw archive.refusal("contains a sparse file in an old form", "Pack the files again with `tar --format=gnu`.")
         }
-        var (numbers, line, place): ([Int64?], [UInt8], Int64) = ([], [], 0)
+        var numbers: [Int64?] = []
+        var line: [UInt8] = []
+        var place: Int64 = 0
         while numbers.first.map({ Int64(numbers.count / 2) < $0 ?? 0 || numbers.count % 2 == 0 }) ?? true {
             for byte in try data.bytes(at: place, count: Self.blockBytes) where byte != 0 {
                 if byte == 10 { numbers.append(Int64(String(decoding: line, as: UTF8.self))) }

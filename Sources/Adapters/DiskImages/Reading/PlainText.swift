@@ -17,7 +17,9 @@ enum PlainText {
 
     /// Returns the text for the pool's state: on one line, without control characters, and cut to `bytes`.
     static func stored(_ text: String, bytes: Int = PoolLimits.factBytes) -> String {
-        var (stored, room, isAfterBlank) = (String.UnicodeScalarView(), bytes, true)
+        var stored = String.UnicodeScalarView()
+        var room = bytes
+        var isAfterBlank = true
         for scalar in text.unicodeScalars {
             let isBlank = scalar.properties.isWhitespace || [.control, .format].contains(scalar.properties.generalCategory)
             defer { isAfterBlank = isBlank }

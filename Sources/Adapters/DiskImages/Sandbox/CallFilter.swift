@@ -17,7 +17,10 @@ enum CallFilter {
 
     /// The program in classic BPF, as `struct sock_filter` in this computer's byte order: seccomp(2).
     static let bytes: [UInt8] = {
-        let (load, ifEqual, ifAtLeast, answer): (UInt16, UInt16, UInt16, UInt16) = (0x20, 0x15, 0x35, 0x06)
+        let load: UInt16 = 0x20
+        let ifEqual: UInt16 = 0x15
+        let ifAtLeast: UInt16 = 0x35
+        let answer: UInt16 = 0x06
         let refusal = instruction(answer, 0x0005_0000 | UInt32(EPERM))
         // The architecture is at offset 4, and the number of the call at offset 0. Calls of x32 have bit 30 set.
         var program = instruction(load, 4) + instruction(ifEqual, architecture, skipIfSo: 1) + refusal

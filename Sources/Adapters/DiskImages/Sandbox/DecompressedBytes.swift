@@ -117,7 +117,9 @@ private final class Filter {
     init(_ name: String, reading file: ForeignBytes) throws(VolumeError) {
         let job = Sandbox.Job(program: "/usr/bin/\(name)", package: name, arguments: ["-d", "-c"], source: nil)
         try Sandbox.requirePrograms(of: job)
-        var (source, result, rules): ([Int32], [Int32], [Int32]) = ([-1, -1], [-1, -1], [-1, -1])
+        var source: [Int32] = [-1, -1]
+        var result: [Int32] = [-1, -1]
+        var rules: [Int32] = [-1, -1]
         let nothing = open("/dev/null", O_WRONLY | O_CLOEXEC)
         defer { for descriptor in source + result + rules + [nothing] where descriptor >= 0 { close(descriptor) } }
         guard nothing >= 0, ovm_pipe(&source) == 0, ovm_pipe(&result) == 0, ovm_pipe(&rules) == 0,

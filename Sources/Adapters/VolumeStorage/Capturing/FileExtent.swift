@@ -37,7 +37,9 @@ struct FileExtent: Hashable, Sendable {
     /// Returns the pieces in which two files on one file system may differ. They are equal where both have a hole, or the same blocks.
     static func differences(_ former: [FileExtent], _ present: [FileExtent], bytes: Int64) -> PieceSet {
         var changed = PieceSet(bytes: bytes)
-        var (former, present, position) = (former[...], present[...], Int64(0))
+        var former = former[...]
+        var present = present[...]
+        var position = Int64(0)
         while !former.isEmpty || !present.isEmpty {
             let starts = [former.first, present.first].map { $0.map { max($0.range.lowerBound, position) } ?? .max }
             let start = min(starts[0], starts[1])

@@ -116,7 +116,9 @@ private struct GuestChannel {
         var request = [0xFF] + Array(#"{"execute":"guest-sync-delimited","arguments":{"id":\#(number)}}\#n"#.utf8)
         if let command { request += #"{"execute":"\#(command)"}\#n"#.utf8 }
         guard send(socket.descriptor, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else { return nil }
-        var (line, total, isInStep) = ([UInt8](), 0, false)
+        var line = [UInt8]()
+        var total = 0
+        var isInStep = false
         var buffer = [UInt8](repeating: 0, count: 4_096)
         while total < Self.limit, WorkWatch.now() < end {
             do throws(StorageStop) { try stop.check() } catch { return nil }

@@ -13,7 +13,10 @@ struct MemoryCopy: Sendable {
     /// - Parameter path: the file of the saved state.
     init(_ work: VolumeStorage.Work, savedState path: String, pace: CopyPace) {
         let slash = path.lastIndex(of: "/") ?? path.startIndex
-        (self.work, folder, name, self.pace) = (work, String(path[..<slash]), String(path[slash...].dropFirst()), pace)
+        self.work = work
+        folder = String(path[..<slash])
+        name = String(path[slash...].dropFirst())
+        self.pace = pace
     }
 
     /// Fills the draft of the volume.

@@ -82,7 +82,9 @@ final class DeviceSnapshots: Sendable {
         init?(of device: GuestDevices.Device, _ guests: GuestDevices) throws(StorageStop) {
             let words = try guests.run(["table", device.name]).split { $0 == " " || $0 == "\n" }
             guard words.count == 4 && words[2] == "snapshot-origin" || words.count == 5 && words[2] == "linear" else { return nil }
-            (sectors, below, isOrigin) = (words[1], words[3], words.count == 4)
+            sectors = words[1]
+            below = words[3]
+            isOrigin = words.count == 4
         }
     }
 }

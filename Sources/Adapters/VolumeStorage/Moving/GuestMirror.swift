@@ -42,7 +42,11 @@ struct GuestMirror: Sendable {
         guard blocks[1] <= blocks[0] else {
             throw .other("The new storage has larger sectors than the guest uses (\(blocks[1]) bytes). Choose another repository.")
         }
-        (self.guests, self.device, self.old, new, self.sectors) = (guests, device, old, status.deviceNumber, sectors)
+        self.guests = guests
+        self.device = device
+        self.old = old
+        new = status.deviceNumber
+        self.sectors = sectors
     }
 
     /// Finds the mirror of two volumes. Nil if this server has none.
@@ -55,7 +59,11 @@ struct GuestMirror: Sendable {
             guard let old = number(of: one, device), let new = number(of: other, device),
                 let sectors = SystemFile.line("\(device.folder)/size").flatMap({ Int64($0) })
             else { continue }
-            (self.guests, self.device, self.old, self.new, self.sectors) = (guests, device, old, new, sectors)
+            self.guests = guests
+            self.device = device
+            self.old = old
+            self.new = new
+            self.sectors = sectors
             return
         }
         return nil

@@ -206,7 +206,9 @@ struct ThinPoolEngine: StorageEngine {
     func publish(
         _ volume: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
     ) throws(StorageStop) -> StorageFindings {
-        let (file, name, volumes) = (volume.file, draftName(volume.file, attempt), try volumes(for: volume.file))
+        let file = volume.file
+        let name = draftName(volume.file, attempt)
+        let volumes = try volumes(for: volume.file)
         if let findings = try finished(volume, attempt.job, volumes) { return findings }
         guard let draft = volumes.first(where: { $0.name == name }) else { throw .cancelled }
         try extend(draft, to: size.bytes)

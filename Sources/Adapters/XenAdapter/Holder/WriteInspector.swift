@@ -18,7 +18,11 @@ final class WriteInspector: Sendable {
     private let state = Mutex(State())
 
     func discardFinding() {
-        state.withLock { ($0.round, $0.finding, $0.flushed) = ($0.round + 1, nil, []) }
+        state.withLock {
+            $0.round = $0.round + 1
+            $0.finding = nil
+            $0.flushed = []
+        }
     }
 
     /// Waits 0.2 s at most. Without a finding the answer is the worst one, and the holder asks again.
@@ -85,7 +89,9 @@ struct GuestDisks {
 
     /// - Returns: the block devices, those of them that Domain-0 caches, and the files that QEMU has open.
     func used(by domains: [UInt32]) -> (devices: Set<String>, cached: Set<String>, files: [String]) {
-        var (devices, cached, files): (Set<String>, Set<String>, [String]) = ([], [], [])
+        var devices: Set<String> = []
+        var cached: Set<String> = []
+        var files: [String] = []
         let backends = "\(root)/sys/bus/xen-backend/devices"
         for backend in names(in: backends) where domains.contains(where: { backend.hasPrefix("vbd-\($0)-") }) {
             let numbers = line("\(backends)/\(backend)/physical_device").split(separator: ":").compactMap { Int($0, radix: 16) }

@@ -35,7 +35,11 @@ package struct DisplayPlan: Hashable, Sendable {
 
     mutating func serve(at socket: String) {
         // libxl passes an address with a colon to QEMU as it is.
-        if isLocal { (listen, number, findsUnused) = ("unix:\(socket)", nil, false) }
+        if isLocal {
+            listen = "unix:\(socket)"
+            number = nil
+            findsUnused = false
+        }
     }
 
     /// The screens that a configuration describes.

@@ -38,7 +38,10 @@ struct HolderContact: Sendable {
     ///
     /// - Returns: whether the listings so far may show pauses of the holder.
     mutating func heard(_ new: HolderStatus, at now: MonotonicInstant) -> Bool {
-        defer { (status, heardAt) = (new, now) }
+        defer {
+            status = new
+            heardAt = now
+        }
         if new.seesSlots { sawSlotsAt = now }
         guard let former = status else { return true }
         return new.isFrozen || former.isFrozen || new.freezeCount != former.freezeCount

@@ -47,7 +47,9 @@ struct LeaseKeeper: Sendable {
     /// Follows Raft. The master takes office when it has applied the first entry of its term. Earlier requests wait for that.
     mutating func follow(_ status: RaftStatus, isReadyMaster: Bool, at now: MonotonicInstant) {
         if status != raftStatus {
-            (raftStatus, office, grants) = (status, nil, LeaseGrants())
+            raftStatus = status
+            office = nil
+            grants = LeaseGrants()
             if status.leader != nil { asker.askSoon() }
         }
         guard isReadyMaster, office == nil else { return }
@@ -123,9 +125,11 @@ struct LeaseKeeper: Sendable {
 
     /// Reads the slots if that is due. The master also judges all servers.
     mutating func look(_ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) -> Proposals {
-        let (terms, now) = (state.leaseTerms, pass.now)
+        let terms = state.leaseTerms
+        let now = pass.now
         var proposals = Proposals()
-        (isDue, nextDeadline) = (false, nil)
+        isDue = false
+        nextDeadline = nil
         slots.follow(terms)
         guard let terms else { return proposals }
         let count = state.servers.values.reduce(0) { max($0, ($1.lease.slot ?? -1) + 1) }

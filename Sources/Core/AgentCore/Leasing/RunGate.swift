@@ -20,7 +20,11 @@ struct RunGate: Sendable {
     private(set) var needsCheck = false
 
     /// A domain keeps its check only if it waits in each pass.
-    mutating func beginPass() { (waitedBefore, waiting, needsCheck) = (waiting, [:], false) }
+    mutating func beginPass() {
+        waitedBefore = waiting
+        waiting = [:]
+        needsCheck = false
+    }
 
     /// After a freeze, no former check counts.
     mutating func reset() { waiting = [:] }

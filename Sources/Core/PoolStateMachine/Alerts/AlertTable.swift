@@ -16,7 +16,10 @@ package struct AlertTable: Hashable, Sendable {
 
     /// Restores the table from a state snapshot.
     package init(settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message]) {
-        (self.settings, self.all, self.revision, self.failures) = (settings, all, revision, failures)
+        self.settings = settings
+        self.all = all
+        self.revision = revision
+        self.failures = failures
     }
 
     package var open: [Alert] { all.filter(\.isOpen) }

@@ -91,7 +91,9 @@ enum BackupCommands {
             case .waits(let cause): state.context.setTask(job.id, .waiting, cause: cause)
             case .impossible(let cause): end(job, .failed(cause: cause), &state)
             case .on(let server):
-                (job.server, job.session, job.attempt) = (server.id, server.session, job.attempt + 1)
+                job.server = server.id
+                job.session = server.session
+                job.attempt = job.attempt + 1
                 job.basis = BackupReview(state).basis(of: job.work)
                 state.backups.store(job)
                 watch(job, on: server, &state)

@@ -80,7 +80,9 @@ package struct BackupTable: Hashable, Sendable {
                 throw Refused(.backupConflict, .backupTargetIsOther(name: name))
             }
         }
-        (target.definition, target.home, target.changedAt) = (definition, context.receiver, context.index)
+        target.definition = definition
+        target.home = context.receiver
+        target.changedAt = context.index
         targets[name] = target
         context.note(.backupTarget, name.text, .backupTargetChanged, .backupTargetWasPut(name: name, new: isNew))
     }
@@ -213,7 +215,9 @@ package struct BackupTable: Hashable, Sendable {
             guard hasSubject else { break }
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
         case .expire:
-            (target.isExpiryDue, target.expiredAt, target.expiryFailure) = (false, time, failure)
+            target.isExpiryDue = false
+            target.expiredAt = time
+            target.expiryFailure = failure
             if good != nil { target.rejected = [] }
         case .forget(let backups):
             guard good != nil else { break }
@@ -238,7 +242,11 @@ package struct BackupTable: Hashable, Sendable {
 extension BackupResult {
     /// Without findings and without a failure, the job was cancelled. Its backup is then left out of this run.
     fileprivate mutating func record(_ findings: BackupFindings?, _ cause: Message, of run: BackupRun?, at time: PoolTime) {
-        if let findings { (good, since, failure) = (findings, time, .empty) }
+        if let findings {
+            good = findings
+            since = time
+            failure = .empty
+        }
         if !cause.isEmpty { (failure, failedAt) = (cause, time) }
         guard let position = due.firstIndex(where: { $0.run == run }) else { return }
         due[position].failures += 1

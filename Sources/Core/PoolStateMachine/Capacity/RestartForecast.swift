@@ -134,7 +134,9 @@ private struct RestartQuestions {
     /// - Parameter home: the place of the server on which the machine runs or ran.
     mutating func question(of machine: VirtualMachine, home: Int?) -> PlacementQuestion {
         let home = home.map { DiskHome(server: servers[$0].id, name: servers[$0].name, facts: servers[$0].facts) }
-        var (volumes, paths, roots) = ([VolumeDisk](), [String](), machine.awaitedStart?.sharedRoots ?? [])
+        var volumes = [VolumeDisk]()
+        var paths = [String]()
+        var roots = machine.awaitedStart?.sharedRoots ?? []
         for disk in machine.requirements.disks {
             if let volume = state.volumes.at(disk.path), let repository = repository(volume.repository) {
                 volumes.append(VolumeDisk(path: disk.path, volume: volume.name, repository: repository.name, servers: repository.servers))

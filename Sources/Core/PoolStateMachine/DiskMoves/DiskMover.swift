@@ -136,8 +136,14 @@ private struct DiskSwitch {
         for var (old, new) in pairs {
             state.storage.remove(new)
             (old.name, new.name) = (new.name, old.name)
-            (new.owner, new.group, new.madeWith, new.digest) = (old.owner, old.group, old.madeWith, old.digest)
-            (new.state, new.wasReady, new.reserved, new.changedAt) = (newState, true, .zero, state.appliedIndex)
+            new.owner = old.owner
+            new.group = old.group
+            new.madeWith = old.madeWith
+            new.digest = old.digest
+            new.state = newState
+            new.wasReady = true
+            new.reserved = .zero
+            new.changedAt = state.appliedIndex
             old.state = .deleting(task)
             state.storage.store(old, at: state.appliedIndex)
             state.storage.insert(new)

@@ -33,7 +33,9 @@ struct ApplyContext: Sendable {
     /// - Precondition: `next` follows the present index.
     mutating func begin(_ entry: PoolEntry?, at next: LogIndex) {
         precondition(next == index.next, "entry \(next) was applied after \(index)")
-        (self.entry, index, ordinal) = (entry, next, 0)
+        self.entry = entry
+        index = next
+        ordinal = 0
         if let entry { time = max(time, entry.proposedAt) }
     }
 

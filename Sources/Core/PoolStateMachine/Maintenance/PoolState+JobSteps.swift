@@ -99,19 +99,25 @@ extension PoolState {
                 end(job, .failed, cause: obstacle)
                 return false
             }
-            (job.stage, job.server, job.toStop, reboot.wasInMaintenance) = (
-                .leaving, server.id, plan.staying.map(\.id), server.isInMaintenance
-            )
+            job.stage = .leaving
+            job.server = server.id
+            job.toStop = plan.staying.map(\.id)
+            reboot.wasInMaintenance = server.isInMaintenance
             setMaintenance(true, of: server.id)
         case .leaving: job.stage = .stopping
         case .stopping: job.stage = .emptied
         case .emptied:
-            (job.stage, reboot.formerBoot, reboot.formerFacts) = (.rebooting, server.boot, server.facts)
+            job.stage = .rebooting
+            reboot.formerBoot = server.boot
+            reboot.formerFacts = server.facts
             serverTable.changeMaintenance(of: server.id, at: appliedIndex) { $0.isRebootOrdered = true }
             context.note(.server, server.name.text, .serverGoingDown, .serverWillReboot(server: server.name))
             return false
         case .rebooting:
-            (job.stage, job.moved, reboot.formerBoot, reboot.formerFacts) = (.moving, 0, nil, nil)
+            job.stage = .moving
+            job.moved = 0
+            reboot.formerBoot = nil
+            reboot.formerFacts = nil
             guard !reboot.wasInMaintenance else { return true }
             setMaintenance(false, of: server.id)
             job.planned = server.maintenance.evacuated.map { PlannedMove(machine: $0, target: server.id) }
@@ -123,7 +129,12 @@ extension PoolState {
             }
             reboot.remaining.removeAll { $0 == server.id }
             reboot.done.append(server.id)
-            (job.stage, job.server, job.moved, job.failed, job.failure, job.toStop) = (.choosing, nil, 0, [], .empty, [])
+            job.stage = .choosing
+            job.server = nil
+            job.moved = 0
+            job.failed = []
+            job.failure = .empty
+            job.toStop = []
             if reboot.remaining.isEmpty { end(job, .done, cause: .poolWasRebooted(servers: reboot.done.map { directory[$0].name })) }
             return false
         }

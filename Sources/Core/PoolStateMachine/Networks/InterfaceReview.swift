@@ -19,7 +19,9 @@ struct InterfaceReview {
     ///   - machine: the machine after the command.
     ///   - principal: nil for that of the entry that is being applied.
     init(of machine: VirtualMachine, by principal: Principal? = nil, _ state: PoolState) {
-        (self.state, self.machine, self.principal) = (state, machine, principal ?? state.context.principal)
+        self.state = state
+        self.machine = machine
+        self.principal = principal ?? state.context.principal
         known = state.machines[machine.id]?.requirements.interfaces ?? []
         role = state.role(of: self.principal)
     }
@@ -248,7 +250,9 @@ struct InterfaceReview {
 
     /// The address that has been free longest. Caches of ARP and DNS, and a machine on a silent server, may still have a newer one.
     private func freeAddress(of range: AddressRange, in network: Network, besides own: [IPAddress]) -> IPAddress? {
-        let (names, index, reserved) = (network.names, state.machines.addresses, ReservedAddresses(in: network, state))
+        let names = network.names
+        let index = state.machines.addresses
+        let reserved = ReservedAddresses(in: network, state)
         let planned = done.filter { names.contains($0.bridge) }.flatMap(\.settings.allAddresses)
         let excluded = Set(reserved.servers + reserved.services + planned + own)
         func isFree(_ address: IPAddress) -> Bool { !excluded.contains(address) && index.machines(with: address, in: names).isEmpty }

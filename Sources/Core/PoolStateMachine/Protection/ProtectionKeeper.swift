@@ -33,7 +33,9 @@ struct ProtectionKeeper {
     /// Nil if the command cannot change any protection.
     init?(before command: PoolCommand, _ state: PoolState) {
         guard state.formatVersion >= ProtectionReview.format, let subject = Self.subject(of: command, state) else { return nil }
-        (self.subject, terms, wasAvailable) = (subject, state.leaseTerms, state.protection.isAvailable)
+        self.subject = subject
+        terms = state.leaseTerms
+        wasAvailable = state.protection.isAvailable
     }
 
     private static func subject(of command: PoolCommand, _ state: PoolState) -> Subject? {

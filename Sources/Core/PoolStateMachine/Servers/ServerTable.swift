@@ -124,7 +124,12 @@ struct ServerTable: Sendable {
     }
 
     mutating func remove(_ server: Server, _ context: inout ApplyContext) {
-        change(server.id, at: context.index) { ($0.isRemoved, $0.isSessionOpen, $0.blockedReason, $0.facts) = (true, false, nil, nil) }
+        change(server.id, at: context.index) {
+            $0.isRemoved = true
+            $0.isSessionOpen = false
+            $0.blockedReason = nil
+            $0.facts = nil
+        }
         membersChangedAt = context.index
         context.note(.server, server.name.text, .serverRemoved, .serverWasRemoved(server: server.name))
     }
@@ -138,7 +143,9 @@ struct ServerTable: Sendable {
         server.isSessionOpen = true
         server.blockedReason = nil
         server.death = nil
-        (server.lease.fence, server.lease.order, server.lease.renewal) = (nil, nil, nil)
+        server.lease.fence = nil
+        server.lease.order = nil
+        server.lease.renewal = nil
         if wasBooted { server.lease.holder = HolderReport() }
         server.boot = hello.boot
         server.run = hello.run
@@ -150,7 +157,9 @@ struct ServerTable: Sendable {
         server.formatVersion = hello.formatVersion
         server.agentVersion = hello.agentVersion
         if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.apiAddress) {
-            (server.peerAddress, server.apiAddress, membersChangedAt) = (new.peer, new.query, context.index)
+            server.peerAddress = new.peer
+            server.apiAddress = new.query
+            membersChangedAt = context.index
             context.note(
                 .server, server.name.text, .serverFacts,
                 .serverMoved(server: server.name, peerAddress: new.peer, apiAddress: new.query))
@@ -171,7 +180,11 @@ struct ServerTable: Sendable {
     }
 
     mutating func block(_ server: Server, because cause: Message, _ context: inout ApplyContext) {
-        change(server.id, at: context.index) { ($0.isSessionOpen, $0.blockedReason, $0.isReachable) = (false, cause, true) }
+        change(server.id, at: context.index) {
+            $0.isSessionOpen = false
+            $0.blockedReason = cause
+            $0.isReachable = true
+        }
         context.note(.server, server.name.text, .sessionBlocked, .serverBlocked(server: server.name, cause: cause))
     }
 
@@ -182,8 +195,14 @@ struct ServerTable: Sendable {
     /// Closes the session, and uses up the next number. So only an agent that knows of the fence can open a session.
     mutating func fence(_ id: ServerID, _ fence: ServerFence, at index: LogIndex) {
         change(id, at: index) {
-            ($0.session, $0.isSessionOpen, $0.isReachable, $0.blockedReason) = (fence.session.next, false, false, nil)
-            ($0.lease.fence, $0.lease.order, $0.lease.renewal, $0.lease.holder) = (fence, nil, nil, HolderReport())
+            $0.session = fence.session.next
+            $0.isSessionOpen = false
+            $0.isReachable = false
+            $0.blockedReason = nil
+            $0.lease.fence = fence
+            $0.lease.order = nil
+            $0.lease.renewal = nil
+            $0.lease.holder = HolderReport()
         }
     }
 

@@ -9,7 +9,9 @@ struct RollbackSwap {
     private let machine: VirtualMachine
 
     init(_ rollback: PendingRollback, keeping snapshot: MachineSnapshot, _ machine: VirtualMachine) {
-        (self.rollback, self.snapshot, self.machine) = (rollback, snapshot, machine)
+        self.rollback = rollback
+        self.snapshot = snapshot
+        self.machine = machine
     }
 
     /// The change since the request that forbids the swap. Nil if there is none.
@@ -44,7 +46,9 @@ struct RollbackSwap {
                 complete.disks.append(SnapshotDisk(volume: old.id, name: old.name, path: state.path(of: old)))
                 let name = machine.snapshotVolume("disk\(complete.disks.count)", of: snapshot.id)
                 if state.volumes.named(name) == nil { old.name = name }
-                (old.kind, old.madeWith, old.owner) = (.snapshot, nil, machine.owner)
+                old.kind = .snapshot
+                old.madeWith = nil
+                old.owner = machine.owner
                 state.storage.store(old, at: state.appliedIndex)
             }
             if state.volumes.named(disk.name) == nil { new.name = disk.name }

@@ -193,7 +193,9 @@ enum SnapshotKeeper {
     /// - Parameter notResumed: the reason why the machine is still suspended.
     private static func end(_ snapshot: MachineSnapshot, notResumed: Message? = nil, _ state: inout PoolState) {
         guard let work = snapshot.work, let machine = state.machines[snapshot.machine] else { return }
-        var (ended, failure, differences) = (snapshot, work.failure, Message.empty)
+        var ended = snapshot
+        var failure = work.failure
+        var differences = Message.empty
         if failure == nil, let rollback = work.rollback {
             let former = state.snapshots.of(machine.id).last { $0.name == rollback.target }?.requirements.interfaces ?? []
             differences = rollback.requirements.interfaces.differences(from: former.map(\.settings))
@@ -201,7 +203,9 @@ enum SnapshotKeeper {
             failure = swap.obstacle(in: state)
             if failure == nil { ended = swap.carryOut(&state) }
         }
-        let (task, name, target) = (snapshot.id.task, snapshot.name, work.rollback?.target)
+        let task = snapshot.id.task
+        let name = snapshot.name
+        let target = work.rollback?.target
         let result: Message
         if let failure {
             ended.work?.stage = .failed

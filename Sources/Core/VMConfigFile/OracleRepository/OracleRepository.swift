@@ -72,7 +72,11 @@ package struct OracleRepository: Hashable, Sendable {
         package init() {}
 
         /// - Parameter names: the names of volumes, virtual machines and templates.
-        package init(names: Set<String>) { (volumeNames, machineNames, templateNames) = (names, names, names) }
+        package init(names: Set<String>) {
+            volumeNames = names
+            machineNames = names
+            templateNames = names
+        }
 
         /// Returns the volume that has a file, or a new one with a free name.
         package mutating func volume(_ file: File) -> Volume {

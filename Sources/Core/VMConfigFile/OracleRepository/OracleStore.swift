@@ -35,7 +35,11 @@ package struct OracleStore: Sendable {
         name: String, location: String, files: [OracleRepository.File], texts: [String: String], labels: [String: String] = [:],
         present: OracleRepository.Present
     ) {
-        (self.name, self.location, self.texts, self.labels, self.present) = (name, location, texts, labels, present)
+        self.name = name
+        self.location = location
+        self.texts = texts
+        self.labels = labels
+        self.present = present
         self.files = files.filter { Folder(of: $0.path) != nil }.sorted { $0.path < $1.path }
         // An administrator can have put a disk into a folder of another name.
         fileByPath = Dictionary(files.map { ($0.path, $0) }) { first, _ in first }

@@ -14,7 +14,9 @@ struct MemberQueries: MemberReading {
     /// A page waits for the answer, so a silent server must not hold it up.
     private static let limits: ClientLimits = {
         var limits = ClientLimits()
-        (limits.connect, limits.attempt, limits.timeout) = (.seconds(1), .seconds(4), .zero)
+        limits.connect = .seconds(1)
+        limits.attempt = .seconds(4)
+        limits.timeout = .zero
         return limits
     }()
 

@@ -62,7 +62,9 @@ struct PoolDemoCommand: AsyncParsableCommand {
                 return
             }
             var settings = try DemoSettings(servers: servers, folder: folder, executable: try Self.ownPath())
-            (settings.cutsPower, settings.hasHolders, settings.backsUp) = (powerCut, !withoutHolders, backup)
+            settings.cutsPower = powerCut
+            settings.hasHolders = !withoutHolders
+            settings.backsUp = backup
             settings.isOnce = once
             try await untilSignalled { [settings] in try await show(settings) }
         } catch {

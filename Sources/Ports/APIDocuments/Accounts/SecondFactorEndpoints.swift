@@ -75,7 +75,9 @@ package enum Base32 {
     private static let letters = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
 
     package static func encode(_ bytes: [UInt8]) -> String {
-        var (text, buffer, bits) = ([UInt8](), 0, 0)
+        var text = [UInt8]()
+        var buffer = 0
+        var bits = 0
         for byte in bytes {
             (buffer, bits) = ((buffer & 0xFF) << 8 | Int(byte), bits + 8)
             while bits >= 5 {
@@ -89,7 +91,9 @@ package enum Base32 {
 
     /// Nil for another character. Small letters count as capital ones. Spaces, hyphens and padding are skipped.
     package static func decode(_ text: String) -> [UInt8]? {
-        var (bytes, buffer, bits) = ([UInt8](), 0, 0)
+        var bytes = [UInt8]()
+        var buffer = 0
+        var bits = 0
         for character in text.utf8 where !" -=".utf8.contains(character) {
             guard let value = letters.firstIndex(of: (0x61...0x7A).contains(character) ? character - 0x20 : character) else { return nil }
             (buffer, bits) = ((buffer & 0xFF) << 5 | value, bits + 5)

@@ -163,7 +163,9 @@ package struct SavedGuest: Codable, Hashable, Sendable {
         firewall = machine.firewall.map(\.description)
         cloudInit = machine.cloudInit.map { own in
             var saved = CloudInitRequest()
-            (saved.hostName, saved.user, saved.keys) = (own.hostName, own.user, own.keys)
+            saved.hostName = own.hostName
+            saved.user = own.user
+            saved.keys = own.keys
             saved.nameServers = own.nameServers.map(\.description)
             if withSecrets { saved.userData = String(decoding: own.userData, as: UTF8.self) }
             return saved

@@ -16,7 +16,11 @@ package struct RestoreBackupRequest: APIObject {
         ])
 
     package init(name: String? = nil, inPlace: Bool? = nil, keepDisks: Bool? = nil, repository: String? = nil, group: String? = nil) {
-        (self.name, self.inPlace, self.keepDisks, self.repository, self.group) = (name, inPlace, keepDisks, repository, group)
+        self.name = name
+        self.inPlace = inPlace
+        self.keepDisks = keepDisks
+        self.repository = repository
+        self.group = group
     }
 }
 
@@ -34,7 +38,9 @@ package struct AttachBackupRequest: APIObject {
         ])
 
     package init(vm: String, disk: String? = nil, repository: String? = nil) {
-        (self.vm, self.disk, self.repository) = (vm, disk, repository)
+        self.vm = vm
+        self.disk = disk
+        self.repository = repository
     }
 }
 
@@ -54,7 +60,10 @@ package struct TestBackupRequest: APIObject {
         ])
 
     package init(backup: String? = nil, consoleText: String? = nil, timeoutSeconds: Int? = nil, repository: String? = nil) {
-        (self.backup, self.consoleText, self.timeoutSeconds, self.repository) = (backup, consoleText, timeoutSeconds, repository)
+        self.backup = backup
+        self.consoleText = consoleText
+        self.timeoutSeconds = timeoutSeconds
+        self.repository = repository
     }
 }
 
@@ -74,7 +83,10 @@ package struct RestoreDocument: APIObject {
         ])
 
     package init(vm: String, backup: String, task: UInt64?, notes: [String]) {
-        (self.vm, self.backup, self.task, self.notes) = (vm, backup, task, notes)
+        self.vm = vm
+        self.backup = backup
+        self.task = task
+        self.notes = notes
     }
 }
 
@@ -97,7 +109,11 @@ package struct RestoreTestDocument: PageElement {
         ])
 
     package init(vm: String, backup: String?, testedAt: APITime, cause: String?) {
-        (self.vm, self.backup, self.testedAt, passed, self.cause) = (vm, backup, testedAt, cause == nil, cause)
+        self.vm = vm
+        self.backup = backup
+        self.testedAt = testedAt
+        passed = cause == nil
+        self.cause = cause
     }
 }
 
@@ -119,7 +135,10 @@ package struct RestorePoolRequest: APIObject {
         ])
 
     package init(target: String, backup: String? = nil, repository: String? = nil, dryRun: Bool? = nil) {
-        (self.target, self.backup, self.repository, self.dryRun) = (target, backup, repository, dryRun)
+        self.target = target
+        self.backup = backup
+        self.repository = repository
+        self.dryRun = dryRun
     }
 }
 
@@ -143,7 +162,12 @@ package struct PoolRestoreDocument: APIObject {
         ])
 
     package init(pool: String?, backup: String?, savedAt: APITime?, objects: [RestoredObjectDocument], total: Int, next: Int?) {
-        (self.pool, self.backup, self.savedAt, self.objects, self.total, self.next) = (pool, backup, savedAt, objects, total, next)
+        self.pool = pool
+        self.backup = backup
+        self.savedAt = savedAt
+        self.objects = objects
+        self.total = total
+        self.next = next
     }
 }
 
@@ -168,5 +192,9 @@ package struct RestoredObjectDocument: APIObject {
             Field("task", "The task that restores its disks; absent if there is none."),
         ])
 
-    package init(kind: String, name: String, status: String) { (self.kind, self.name, self.status) = (kind, name, status) }
+    package init(kind: String, name: String, status: String) {
+        self.kind = kind
+        self.name = name
+        self.status = status
+    }
 }

@@ -104,8 +104,14 @@ package enum MachineText {
         if request.discardNextStart == true { changes.append("saved change discarded") }
         if request.atNextStart == true, let saved = savedChange(of: machine) {
             changes.append("saved for its next stop or reboot (\(saved))")
-            (request.memoryMiB, request.virtualCPUs, request.maximumMemoryMiB, request.maximumVirtualCPUs) = (nil, nil, nil, nil)
-            (request.bootOrder, request.display, request.firmware, request.os) = (nil, nil, nil, nil)
+            request.memoryMiB = nil
+            request.virtualCPUs = nil
+            request.maximumMemoryMiB = nil
+            request.maximumVirtualCPUs = nil
+            request.bootOrder = nil
+            request.display = nil
+            request.firmware = nil
+            request.os = nil
         }
         if request.memoryMiB != nil { changes.append("memory \(QuantityText.memory(mebibytes: machine.requirements.memoryMiB))") }
         if request.virtualCPUs != nil { changes.append("virtual CPUs \(machine.requirements.virtualCPUs)") }

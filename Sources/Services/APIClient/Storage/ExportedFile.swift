@@ -20,7 +20,9 @@ package struct ExportedFile {
     private let client: PoolClient
 
     package init(_ volume: VolumeDocument, to path: String, _ client: PoolClient) {
-        (self.volume, self.path, self.client) = (volume, path, client)
+        self.volume = volume
+        self.path = path
+        self.client = client
     }
 
     /// The length in bytes.

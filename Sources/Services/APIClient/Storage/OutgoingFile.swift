@@ -116,7 +116,11 @@ private final class Part {
     private let bytes: [UInt8]
     private let file: (stream: FileStream, path: String)?
 
-    init(_ bytes: [UInt8]) { (self.bytes, length, file) = (bytes, Int64(bytes.count), nil) }
+    init(_ bytes: [UInt8]) {
+        self.bytes = bytes
+        length = Int64(bytes.count)
+        file = nil
+    }
 
     init(file path: String) throws(ClientError) {
         do throws(FileStream.Failure) {

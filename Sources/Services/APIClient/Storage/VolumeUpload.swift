@@ -41,7 +41,11 @@ package struct VolumeUpload: Sendable {
                 let present = try await client.volume(volume)
                 guard present.status == "making" else { return try await checked(present, report) }
                 try await advance(present, isSent: arrived == file.length) { step in
-                    if case .sending(let count) = step { (arrived, lastSuccess, pause) = (count, .now, rhythm.firstPause) }
+                    if case .sending(let count) = step {
+                        arrived = count
+                        lastSuccess = .now
+                        pause = rhythm.firstPause
+                    }
                     report(step)
                 }
                 lastSuccess = .now

@@ -16,7 +16,9 @@ struct AccessTokenHandlers: Handlers {
 
     func listAccessTokens(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<AccessTokenDocument>> {
         let page = try ListPage<UInt64>(request)
-        let (name, caller, now) = (request.parameter("name"), try await callers.caller(of: request), clock.now().wall)
+        let name = request.parameter("name")
+        let caller = try await callers.caller(of: request)
+        let now = clock.now().wall
         return try await reads.answer(request) { state, _ throws(APIRefusal) in
             let account = try state.account(atPath: name)
             if caller.payer != .account(account.id) { try SessionHandlers.checkIsAdministrator(caller) }

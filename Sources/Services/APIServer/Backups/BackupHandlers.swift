@@ -68,7 +68,9 @@ struct BackupHandlers: Handlers {
 
     func listBackupStatus(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<BackupStatusDocument>> {
         let page = try ListPage<VirtualMachineName>(request, read: VirtualMachineName.init)
-        let (name, time, isAdministrator) = (request.query["vm"], clock.now().wall, try await isAdministrator(request))
+        let name = request.query["vm"]
+        let time = clock.now().wall
+        let isAdministrator = try await isAdministrator(request)
         return try await reads.answer(request) { state, _ throws(APIRefusal) in
             let one = try name.map { (text) throws(APIRefusal) in try state.machine(atPath: text) }
             let (machines, next) = page.cut(one.map { [$0] } ?? state.machinesToBackUp, by: \.name)
@@ -161,7 +163,9 @@ extension BackupDocument {
         self.init(
             id: stored.id, kind: stored.subject.kind.rawValue, name: stored.subject.name, uuid: stored.subject.identifier.description,
             time: APITime(stored.time), disks: stored.disks.map { BackupDiskDocument(name: $0.name, bytes: $0.bytes) })
-        (vm, target, plan) = (state.machine(of: backup)?.name.text, showsTarget ? backup.target.text : nil, backup.run?.plan.text)
+        vm = state.machine(of: backup)?.name.text
+        target = showsTarget ? backup.target.text : nil
+        plan = backup.run?.plan.text
         (group, consistency) = (labels["groupName"], labels["consistency"])
         if backup.pool != state.pool?.pool { otherPool = labels["poolName"] ?? "" }
     }
@@ -179,7 +183,9 @@ extension BackupResultDocument {
         (target, task) = (isAdministrator ? standing.target.text : nil, standing.task?.number)
         fault = failure.map { BackupFaultDocument($0, isAdministrator) }
         guard let result, let good = result.good else { return }
-        (backup, time, reading) = (good.backup, APITime(result.since), good.reading.rawValue)
+        backup = good.backup
+        time = APITime(result.since)
+        reading = good.reading.rawValue
         (readMiB, addedMiB) = (good.read.count, good.added.count)
     }
 }

@@ -35,9 +35,17 @@ struct BackupPlanHandlers: Handlers {
             schedule: BackupSchedule(minuteOfDay: 2 * 60, timeZone: api.backups?.localZone ?? "UTC"),
             targets: targets.count == 1 ? targets : [], retention: BackupRetention(daily: 7, weekly: 4))
         var change = ChangeBackupPlanRequest()
-        (change.tags, change.targets, change.keep, change.isOn) = (wanted.tags, wanted.targets, wanted.keep, wanted.isOn)
-        (change.at, change.everyHours, change.days, change.timeZone) = (wanted.at, wanted.everyHours, wanted.days, wanted.timeZone)
-        (change.test, change.testText, change.testTimeoutSeconds) = (wanted.test, wanted.testText, wanted.testTimeoutSeconds)
+        change.tags = wanted.tags
+        change.targets = wanted.targets
+        change.keep = wanted.keep
+        change.isOn = wanted.isOn
+        change.at = wanted.at
+        change.everyHours = wanted.everyHours
+        change.days = wanted.days
+        change.timeZone = wanted.timeZone
+        change.test = wanted.test
+        change.testText = wanted.testText
+        change.testTimeoutSeconds = wanted.testTimeoutSeconds
         (change.freeze, change.alertAfterHours) = (wanted.freeze, wanted.alertAfterHours)
         let plan = try await changed(usual, by: change)
         return try await write(.putPlan(plan, isNew: true), about: plan, request)
@@ -131,9 +139,14 @@ struct BackupPlanHandlers: Handlers {
     }
 
     private func document(of plan: BackupPlanDefinition, _ state: PoolView, showsTargets: Bool) async -> BackupPlanDocument {
-        let (schedule, kept, counts) = (plan.schedule, plan.retention, state.counts(of: plan))
+        let schedule = plan.schedule
+        let kept = plan.retention
+        let counts = state.counts(of: plan)
         var keep = BackupRetentionDocument()
-        (keep.last, keep.daily, keep.weekly, keep.monthly) = (kept.last, kept.daily, kept.weekly, kept.monthly)
+        keep.last = kept.last
+        keep.daily = kept.daily
+        keep.weekly = kept.weekly
+        keep.monthly = kept.monthly
         var document = BackupPlanDocument(
             name: plan.name.text, tags: plan.tags.map(\.description),
             at: [schedule.minuteOfDay / 60, schedule.minuteOfDay % 60].map { String($0 + 100).dropFirst() }.joined(separator: ":"),

@@ -32,8 +32,12 @@ struct BackupTargetHandlers: Handlers {
         let targets = try await targets(for: request)
         let name = try BackupHandlers.name(wanted.name)
         var change = ChangeBackupTargetRequest()
-        (change.accessKeyID, change.secretAccessKey, change.region) = (wanted.accessKeyID, wanted.secretAccessKey, wanted.region)
-        (change.caCertificate, change.privateKey, change.hostKeys) = (wanted.caCertificate, wanted.privateKey, wanted.hostKeys)
+        change.accessKeyID = wanted.accessKeyID
+        change.secretAccessKey = wanted.secretAccessKey
+        change.region = wanted.region
+        change.caCertificate = wanted.caCertificate
+        change.privateKey = wanted.privateKey
+        change.hostKeys = wanted.hostKeys
         change.compress = wanted.compress
         let access = try BackupAccess(address: wanted.address, key: wanted.key).changed(by: change)
         // A refused request must not leave a new repository behind. A repeated one finds its own target, and gets its first answer.
@@ -132,7 +136,9 @@ struct BackupTargetHandlers: Handlers {
 extension BackupAccess {
     fileprivate func changed(by change: ChangeBackupTargetRequest) throws(APIRefusal) -> BackupAccess {
         var next = self
-        (next.address, next.key, next.compresses) = (change.address ?? address, change.key ?? key, change.compress ?? compresses)
+        next.address = change.address ?? address
+        next.key = change.key ?? key
+        next.compresses = change.compress ?? compresses
         (next.accessKeyID, next.secretAccessKey) = (change.accessKeyID ?? accessKeyID, change.secretAccessKey ?? secretAccessKey)
         (next.region, next.authority) = (change.region ?? region, change.caCertificate ?? authority)
         (next.privateKey, next.hostKeys) = (change.privateKey ?? privateKey, change.hostKeys ?? hostKeys)

@@ -46,7 +46,9 @@ final class Route: Sendable {
         _ handle: @escaping @Sendable (Resource) -> (APIRequest, Request) async throws(APIRefusal) -> Reply<Response>
     ) {
         let operation = endpoint.operation
-        let (isOpen, isOptional, limit) = (operation.access == .everyone, operation.isBodyOptional, operation.bodyBytes)
+        let isOpen = operation.access == .everyone
+        let isOptional = operation.isBodyOptional
+        let limit = operation.bodyBytes
         self.init(operation) { api, request throws(APIRefusal) in
             // A stranger is counted first, because reading the body costs more.
             if isOpen { try api.callers.admitStranger(request) }

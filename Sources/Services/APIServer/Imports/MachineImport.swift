@@ -92,10 +92,14 @@ struct MachineImport: Sendable {
             isUndecided ? APIRefusal(.conflict, cause: "The package has \(names.count) machines.", remedy: choice) : networks.obstacle
 
         var document = ImportDocument(name: name)
-        (document.uuid, document.description, document.domainType) = (settings.uuid, machine.summary, settings.domainType.rawValue)
+        document.uuid = settings.uuid
+        document.description = machine.summary
+        document.domainType = settings.domainType.rawValue
         (document.memoryMiB, document.virtualCPUs) = (settings.memoryMebibytes, settings.virtualCPUs)
         (document.firmware, document.os) = (settings.firmware?.rawValue, settings.system?.rawValue)
-        (document.disks, document.interfaces, document.notes) = (devices.documents, networks.documents, notes.sentences)
+        document.disks = devices.documents
+        document.interfaces = networks.documents
+        document.notes = notes.sentences
         document.size = machine.size.isEmpty ? nil : machine.size
         document.machines = names
         document.sizes = sizes.filter { !$0.size.isEmpty }.map {
@@ -140,7 +144,9 @@ struct MachineImport: Sendable {
         }
         if type != settings.domainType {
             // Without a `kernel`, GRUB finds one on the machine's own disk. There is no emulated hardware.
-            (settings.domainType, settings.boot, settings.others) = (type, nil, [])
+            settings.domainType = type
+            settings.boot = nil
+            settings.others = []
         }
         if machine.memory == .zero || machine.virtualCPUs == 0 {
             let assumed = [machine.memory == .zero ? "1 GiB of memory" : nil, machine.virtualCPUs == 0 ? "1 virtual CPU" : nil]

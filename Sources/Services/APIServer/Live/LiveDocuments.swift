@@ -51,7 +51,9 @@ struct LiveDocuments: Sendable {
         let isElsewhere = surroundings != self.surroundings
         version += 1
         let turn = LiveTurn(version: version, index: state.appliedIndex, former: isFirst ? nil : index)
-        (index, self.master, self.surroundings) = (state.appliedIndex, master, surroundings)
+        index = state.appliedIndex
+        self.master = master
+        self.surroundings = surroundings
 
         let touched = updateMachines(state, turn, isReview: isReview, isElsewhere: isElsewhere)
         updateStorage(state, turn, touched: touched, isThorough: isThorough, isElsewhere: isElsewhere)

@@ -28,8 +28,13 @@ struct LiveContent: Encodable, Sendable {
             let repositories = changes("repositories", documents.repositories), let volumes = changes("volumes", documents.volumes),
             let templates = changes("templates", documents.templates)
         else { return nil }
-        (self.machines, self.servers, self.tasks, self.rules) = (machines, servers, tasks, rules)
-        (self.repositories, self.volumes, self.templates) = (repositories, volumes, templates)
+        self.machines = machines
+        self.servers = servers
+        self.tasks = tasks
+        self.rules = rules
+        self.repositories = repositories
+        self.volumes = volumes
+        self.templates = templates
         pool = documents.poolVersion > version ? documents.pool : nil
         self.gone = gone
         dropEmptyLists()

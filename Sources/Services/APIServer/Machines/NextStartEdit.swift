@@ -65,10 +65,16 @@ struct NextStartEdit {
 
     private static func withoutSavedValues(_ wanted: ChangeMachineRequest) -> ChangeMachineRequest {
         var rest = wanted
-        (rest.memoryMiB, rest.virtualCPUs, rest.maximumMemoryMiB, rest.maximumVirtualCPUs) = (nil, nil, nil, nil)
-        (rest.bootOrder, rest.display, rest.firmware, rest.os, rest.configuration, rest.configurationVersion) = (
-            nil, nil, nil, nil, nil, nil
-        )
+        rest.memoryMiB = nil
+        rest.virtualCPUs = nil
+        rest.maximumMemoryMiB = nil
+        rest.maximumVirtualCPUs = nil
+        rest.bootOrder = nil
+        rest.display = nil
+        rest.firmware = nil
+        rest.os = nil
+        rest.configuration = nil
+        rest.configurationVersion = nil
         return rest
     }
 }
@@ -84,7 +90,9 @@ extension NextStartDocument {
                 memoryMiB: needs.memory.count, virtualCPUs: needs.virtualCPUs, maximumMemoryMiB: needs.maximumMemory.count,
                 maximumVirtualCPUs: needs.maximumVirtualCPUs, asksForDisplay: read.settings.asksForDisplay,
                 configuration: try read.setting(read.edits(for: KeptValues(later, hasUUID: false))))
-            (bootOrder, firmware, os) = (read.settings.boot, read.settings.firmware?.rawValue, read.settings.system?.rawValue)
+            bootOrder = read.settings.boot
+            firmware = read.settings.firmware?.rawValue
+            os = read.settings.system?.rawValue
         } catch {
             return nil
         }

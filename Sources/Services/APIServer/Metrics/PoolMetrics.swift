@@ -34,7 +34,9 @@ enum PoolMetrics {
 
     /// A repository that no server sees has no figures. Zeros would look like a full one.
     private static func repositories(_ state: PoolView) -> [MetricTable] {
-        var (capacity, free, seen) = (MetricTable(repositoryCapacity), MetricTable(repositoryFree), MetricTable(repositoryServers))
+        var capacity = MetricTable(repositoryCapacity)
+        var free = MetricTable(repositoryFree)
+        var seen = MetricTable(repositoryServers)
         for repository in state.repositories where repository.job == nil {
             let name = MetricLabel("repository", repository.name.text)
             seen.add(state.servers(seeing: repository).count, name)
@@ -53,7 +55,9 @@ enum PoolMetrics {
         }
         // A machine in Error counts too if its automatic start has failed.
         let awaited = MetricTable(awaitedStarts, machines.count { $0.awaitedStart != nil })
-        var (statuses, memory, processors) = (MetricTable(machineStatus), MetricTable(machineMemory), MetricTable(machineProcessors))
+        var statuses = MetricTable(machineStatus)
+        var memory = MetricTable(machineMemory)
+        var processors = MetricTable(machineProcessors)
         for machine in machines.prefix(APILimits.machinesOfMetrics) {
             let name = MetricLabel("machine", machine.name.text)
             let server = MetricLabel("server", machine.placement.map { state.name(of: $0.server) } ?? "")

@@ -117,7 +117,10 @@ struct NetworkChoice {
         let id = group?.name.flatMap(state.group(named:))?.id ?? (group == nil && own.count == 1 ? own.first : nil)
         let admitting = state.networks.filter { $0.admits(id) }
         let ofGroup = admitting.filter { network in id.map(network.groups.contains) == true }
-        (self.state, role, self.group, offered) = (state, caller.role, id, ofGroup.isEmpty ? admitting : ofGroup)
+        self.state = state
+        role = caller.role
+        self.group = id
+        offered = ofGroup.isEmpty ? admitting : ofGroup
     }
 
     private var isUnrestricted: Bool { role == .administrator || state.formatVersion < NetworkLimits.format }
@@ -165,7 +168,9 @@ extension [InterfaceConfiguration] {
             // The pool itself refuses a user, in the same way for each name.
             if state.isComplete, !state.knows(network: name) { _ = try state.network(atPath: name) }
             if position < count {
-                (interface.kind, interface.model, interface.rate) = (self[position].kind, self[position].model, self[position].rate)
+                interface.kind = self[position].kind
+                interface.model = self[position].model
+                interface.rate = self[position].rate
             }
             return interface
         }

@@ -83,7 +83,9 @@ struct PoolDiff {
     }
 
     private mutating func compareMachines() throws(APIRefusal) {
-        let (before, after, usable) = (span.before, span.after, usable)
+        let before = span.before
+        let after = span.after
+        let usable = usable
         let changed = Set(before.machines.map(\.id)).union(after.machines.lazy.map(\.id)).filter { before.machine($0) != after.machine($0) }
         let named = changed.compactMap { id in (after.machine(id) ?? before.machine(id)).map { (id: id, name: $0.name) } }
         for (id, name) in named.sorted(by: { ($0.name, $0.id) < ($1.name, $1.id) }) {

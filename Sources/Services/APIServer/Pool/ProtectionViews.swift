@@ -27,7 +27,9 @@ extension ServerLeaseDocument {
         let lease = server.lease
         guard !server.isWitness, state.leaseTerms != nil || lease.fence != nil else { return nil }
         self.init(holder: lease.holder.state.rawValue, protectedMachines: state.countProtected(on: server.id))
-        (renewal, order, fenced) = (lease.renewal?.rawValue, lease.order?.rawValue, lease.fence?.cause.rawValue)
+        renewal = lease.renewal?.rawValue
+        order = lease.order?.rawValue
+        fenced = lease.fence?.cause.rawValue
         let obstacle = state.faultOfProtection(on: server)?.shown
         (reason, remedy) = (obstacle?.sentence, obstacle?.remedy)
     }

@@ -118,7 +118,9 @@ struct LostObjectReading {
     private let isTrial: Bool
 
     init(_ state: PoolView, _ wanted: RestorePoolRequest) {
-        (self.state, repository, isTrial) = (state, wanted.repository, wanted.dryRun == true)
+        self.state = state
+        repository = wanted.repository
+        isTrial = wanted.dryRun == true
     }
 
     private func valid<Value>(_ value: Value?, _ noun: String) throws(APIRefusal) -> Value {
@@ -237,7 +239,9 @@ struct LostObjectReading {
             targets: targets,
             retention: BackupRetention(last: plan.keepLast, daily: plan.keepDaily, weekly: plan.keepWeekly, monthly: plan.keepMonthly))
         // The lost pool may still run, and two pools would expire each other's backups.
-        (definition.isOn, definition.freezes, definition.alertAfterHours) = (false, plan.freezes, plan.alertAfterHours)
+        definition.isOn = false
+        definition.freezes = plan.freezes
+        definition.alertAfterHours = plan.alertAfterHours
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
         if let fault = definition.fault { throw APIRefusal(.conflict, fault) }
         return .backup(.putPlan(definition, isNew: true))

@@ -23,7 +23,10 @@ struct MachineRestore {
     init(_ source: RestoreSource, _ saved: SavedMachine, repository: String?, _ state: PoolView, _ review: HypervisorReview)
         throws(APIRefusal)
     {
-        (self.source, self.saved, self.state, self.review) = (source, saved, state, review)
+        self.source = source
+        self.saved = saved
+        self.state = state
+        self.review = review
         original = try MachineReading.parse(saved.configuration)
         volumes = try RestoredVolumes(from: source, repository: repository, state)
     }
@@ -68,7 +71,9 @@ struct MachineRestore {
         let hostSettings = review.hostSettings(of: read.configuration)
         if !hostSettings.isEmpty { notes.append(Self.warning(about: name)) }
         var autostart = AutostartSettings()
-        (autostart.isOn, autostart.order, autostart.delay) = (saved.autostart, saved.startOrder, .seconds(saved.startDelaySeconds))
+        autostart.isOn = saved.autostart
+        autostart.order = saved.startOrder
+        autostart.delay = .seconds(saved.startDelaySeconds)
         if caller.hasShares { (autostart.order, autostart.delay) = (max(autostart.order, AutostartSettings().order), .zero) }
         var definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: preferredServers(),

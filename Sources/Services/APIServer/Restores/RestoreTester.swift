@@ -25,8 +25,13 @@ package struct RestoreTester: Sendable {
         on server: ServerID, pool: any PoolGateway, archive: any PoolArchive, backups: any BackupPort, consoles: any ConsolePort,
         guests: any CapturePort, clock: any ClockPort, review: HypervisorReview
     ) {
-        (self.server, self.pool, self.backups, self.consoles) = (server, PoolAccess(pool, archive), backups, consoles)
-        (self.guests, self.clock, self.review) = (guests, clock, review)
+        self.server = server
+        self.pool = PoolAccess(pool, archive)
+        self.backups = backups
+        self.consoles = consoles
+        self.guests = guests
+        self.clock = clock
+        self.review = review
     }
 
     /// Works until the task is cancelled. A target that hangs delays no verdict.

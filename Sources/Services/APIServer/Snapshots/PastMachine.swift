@@ -12,14 +12,18 @@ struct PastMachine: Sendable {
     /// Nil if the reader does not see the machine.
     init?(_ snapshot: MachineSnapshot, _ state: PoolView) {
         guard let machine = state.machine(snapshot.machine) else { return nil }
-        (self.snapshot, present, self.state) = (snapshot, machine, state)
+        self.snapshot = snapshot
+        present = machine
+        self.state = state
     }
 
     init(_ name: String, of machine: VirtualMachine, _ state: PoolView) throws(APIRefusal) {
         guard let snapshot = state.snapshots(of: machine).last(where: { $0.name.text == name }) else {
             throw APIRefusal(PoolRefusal(.snapshotNotFound, .noSuchSnapshot(vm: machine.name, snapshot: SnapshotName(name))))
         }
-        (self.snapshot, present, self.state) = (snapshot, machine, state)
+        self.snapshot = snapshot
+        present = machine
+        self.state = state
     }
 
     var document: SnapshotDocument {

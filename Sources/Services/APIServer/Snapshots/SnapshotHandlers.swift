@@ -41,7 +41,9 @@ struct SnapshotHandlers: Handlers {
     }
 
     private static func snapshot(_ request: APIRequest) -> View<SnapshotDocument> {
-        let (machine, name, usable) = (request.parameter("name"), request.parameter("snapshot"), request.usable)
+        let machine = request.parameter("name")
+        let name = request.parameter("snapshot")
+        let usable = request.usable
         return { state, _ throws(APIRefusal) in
             let present = try state.machine(atPath: machine)
             let past = try PastMachine(name, of: present, state)

@@ -38,7 +38,9 @@ extension RepositoryDocument {
             task: repository.job?.number, capacityMiB: space?.capacity.count, freeMiB: space?.free.count, canClone: space?.canClone,
             servers: state.servers(seeing: repository).map(\.name).sorted().map(\.text), volumeCount: state.volumes(of: repository.id).count
         )
-        (allocatedMiB, overcommitPercent, binMiB) = (space?.allocated.count, repository.overcommitPercent, space?.binned.count)
+        allocatedMiB = space?.allocated.count
+        overcommitPercent = repository.overcommitPercent
+        binMiB = space?.binned.count
     }
 }
 
@@ -95,7 +97,9 @@ extension TemplateDocument {
         guard isComplete else { return }
         do throws(DomainConfigurationError) {
             let settings = try DomainConfigurationText.parse(template.configuration, file: "vm.cfg").settings
-            (firmware, os, bootOrder) = (settings.firmware?.rawValue, settings.system?.rawValue, settings.boot)
+            firmware = settings.firmware?.rawValue
+            os = settings.system?.rawValue
+            bootOrder = settings.boot
         } catch {
             // A newer agent accepted this text. The document still has the text itself.
         }

@@ -76,8 +76,13 @@ struct TemplateHandlers: Handlers {
             }.document
         case (nil, let package?):
             var values = ImportMachineRequest(package: package, name: name.text)
-            (values.size, values.networks, values.firmware, values.os) = (wanted.size, wanted.networks, wanted.firmware, wanted.os)
-            (values.domainType, values.format, values.machine) = (wanted.domainType, wanted.format, wanted.machine)
+            values.size = wanted.size
+            values.networks = wanted.networks
+            values.firmware = wanted.firmware
+            values.os = wanted.os
+            values.domainType = wanted.domainType
+            values.format = wanted.format
+            values.machine = wanted.machine
             (values.repository, values.group) = (wanted.repository, wanted.group)
             let (choices, caller) = (try ImportChoices(values, making: .templateDisk), try await callers.caller(of: request))
             let plan = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in

@@ -113,7 +113,9 @@ extension TaskDocument {
             id: task.id.number, kind: task.kind.rawValue, target: task.subjectName, principal: state.shown(principal: task.principal),
             status: task.state.rawValue, cause: shown.sentence, startedAt: APITime(task.startedAt),
             endedAt: task.endedAt.map { APITime($0) })
-        (code, arguments, remedy) = (task.cause.isEmpty ? nil : task.cause.code, task.cause.argumentsDocument, shown.remedy)
+        code = task.cause.isEmpty ? nil : task.cause.code
+        arguments = task.cause.argumentsDocument
+        remedy = shown.remedy
         if let job = state.maintenanceJob(task.id) { progress = TaskProgressDocument(job, state) }
         guard task.state == .running, let placement = task.machine.flatMap({ state.machine($0) })?.placement,
             placement.order?.task == task.id, !state.directory[placement.server].isHeard

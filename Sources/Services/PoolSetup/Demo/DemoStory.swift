@@ -87,8 +87,14 @@ extension DemoPool {
     private func createNetworks() async throws {
         var (shop, edge) = (CreateNetworkRequest(name: "shop", kind: "vlan"), CreateNetworkRequest(name: "edge", kind: "vlan"))
         var settings = NetworkSettingsRequest()
-        (settings.ranges, settings.gateways, settings.everyone) = (["10.0.20.50-250/24"], ["10.0.20.1"], true)
-        (shop.bridge, shop.vlan, shop.settings, edge.bridge, edge.vlan) = ("xenbr0", 20, settings, "xenbr9", 120)
+        settings.ranges = ["10.0.20.50-250/24"]
+        settings.gateways = ["10.0.20.1"]
+        settings.everyone = true
+        shop.bridge = "xenbr0"
+        shop.vlan = 20
+        shop.settings = settings
+        edge.bridge = "xenbr9"
+        edge.vlan = 120
         for request in [shop, edge] { _ = try await ask { try await $0.call(NetworkAPI.createNetwork, body: request) } }
         _ = try await wait(for: "all servers to have the networks") {
             let networks = try await self.ask { try await $0.readAll(NetworkAPI.listNetworks) }

@@ -65,7 +65,8 @@ struct LeaseOutages {
         let mean = Int64(pool.settings.faults.leases.outageMilliseconds) * 1_000_000
         leases.later(after: random.nanoseconds(mean / 10...mean * 19 / 10)) { [self] in
             guard !pool.isHealing else { return }
-            var (next, this) = (self, self)
+            var next = self
+            var this = self
             this.random = SplitMix64(seed: next.random.next())
             next.scheduleNext()
             this.strike()
@@ -75,7 +76,9 @@ struct LeaseOutages {
     /// Most outages are about as long as a lease, or as the wait before FENCED. Mistakes show at these two instants.
     private mutating func drawLength() -> Int64 {
         let timing = LeaseTiming(leaseMilliseconds: state.settings.availability.leaseMilliseconds)
-        let (lease, wait, second) = (timing.lease.wholeNanoseconds, timing.wait.wholeNanoseconds, Int64(1_000_000_000))
+        let lease = timing.lease.wholeNanoseconds
+        let wait = timing.wait.wholeNanoseconds
+        let second = Int64(1_000_000_000)
         let ranges = [second / 10...lease, lease - second...lease + 2 * second, wait - second...wait + second, wait...2 * wait]
         return random.nanoseconds(ranges[random.below(ranges.count)])
     }
@@ -83,7 +86,8 @@ struct LeaseOutages {
     private mutating func strike() {
         let running = pool.serversInOrder.filter(\.isRunning)
         let busy = running.filter { !state.protectedMachines(on: $0.id).isEmpty }
-        let (kind, length) = (random.below(16), drawLength())
+        let kind = random.below(16)
+        let length = drawLength()
         guard let victim = random.choice(random.happens(200_000) || busy.isEmpty ? running : busy) else { return }
         switch kind {
         case 0..<7: cutNetworks(around: victim, milliseconds: Int(length / 1_000_000))

@@ -38,7 +38,9 @@ package struct LeaseFaults: Hashable, Sendable {
 
     package static var none: LeaseFaults {
         var faults = LeaseFaults()
-        (faults.outageMilliseconds, faults.stallMillionths, faults.killMillionths) = (0, 0, 0)
+        faults.outageMilliseconds = 0
+        faults.stallMillionths = 0
+        faults.killMillionths = 0
         return faults
     }
 }

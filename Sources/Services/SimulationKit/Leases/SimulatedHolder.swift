@@ -51,7 +51,12 @@ final class SimulatedHolder {
 
     func end() {
         life += 1
-        (core, inputs, effects, connectedAgent, resumesAt, tickAt) = (nil, [], [], nil, nil, nil)
+        core = nil
+        inputs = []
+        effects = []
+        connectedAgent = nil
+        resumesAt = nil
+        tickAt = nil
     }
 
     /// Kills the process. systemd starts it again.

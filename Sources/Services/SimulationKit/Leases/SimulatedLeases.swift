@@ -58,7 +58,8 @@ package final class SimulatedLeases {
         let links = servers.flatMap { one in
             others.flatMap { [NetworkLink(sender: one, receiver: $0), NetworkLink(sender: $0, receiver: one)] }
         }
-        let (management, rest) = (pool.network.cut(Set(links)), paths.cut(networks, of: servers))
+        let management = pool.network.cut(Set(links))
+        let rest = paths.cut(networks, of: servers)
         guard let milliseconds else { return }
         later(after: Int64(milliseconds) * 1_000_000) { [self] in
             paths.heal(rest)

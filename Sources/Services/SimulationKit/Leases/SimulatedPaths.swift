@@ -52,7 +52,11 @@ final class SimulatedPaths {
         leases.later(after: instant - pool.now) { self.changed(on: server) }
     }
 
-    func powerCut(of server: ServerID) { (waiting[server], guestWrites[server], stalls[server]) = (nil, nil, nil) }
+    func powerCut(of server: ServerID) {
+        waiting[server] = nil
+        guestWrites[server] = nil
+        stalls[server] = nil
+    }
 
     // MARK: I/O
 

@@ -58,18 +58,25 @@ struct RehearsalTimeline {
         case .started(let machine):
             guard var course = courses[machine] else { return }
             add(course.isFrozen ? .thawed : .started, on: entry.server, at: time, machine)
-            (course.server, course.runsSince, course.isFrozen) = (entry.server, time, false)
+            course.server = entry.server
+            course.runsSince = time
+            course.isFrozen = false
             courses[machine] = course
         case .paused(let machine):
             guard var course = courses[machine], course.server == entry.server else { return }
             add(.frozen, on: entry.server, at: time, machine)
-            (course.server, course.stoppedAt, course.isFrozen) = (nil, course.stoppedAt ?? time, true)
+            course.server = nil
+            course.stoppedAt = course.stoppedAt ?? time
+            course.isFrozen = true
             courses[machine] = course
         case .stopped(let machine):
             // A fenced server destroys its frozen domains when they already run elsewhere.
             guard var course = courses[machine], course.server ?? entry.server == entry.server else { return }
             add(.ended, on: entry.server, at: time, machine)
-            (course.server, course.stoppedAt, course.isFrozen, course.hasEnded) = (nil, course.stoppedAt ?? time, false, true)
+            course.server = nil
+            course.stoppedAt = course.stoppedAt ?? time
+            course.isFrozen = false
+            course.hasEnded = true
             courses[machine] = course
         case .poweredOff, .frozen, .thawed, .fenced: break
         }

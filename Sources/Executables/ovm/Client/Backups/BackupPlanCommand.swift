@@ -47,10 +47,16 @@ struct BackupPlanCommand: AsyncParsableCommand {
             guard !all || tag.isEmpty else { throw ValidationError("Give either --tag or --all.") }
             guard !on || !off else { throw ValidationError("Give either --on or --off.") }
             var request = ChangeBackupPlanRequest()
-            (request.tags, request.targets, request.isOn) = (all || !tag.isEmpty ? tag : nil, to.names, on || off ? on : nil)
-            (request.at, request.timeZone, request.freeze) = (at, timeZone, freeze)
+            request.tags = all || !tag.isEmpty ? tag : nil
+            request.targets = to.names
+            request.isOn = on || off ? on : nil
+            request.at = at
+            request.timeZone = timeZone
+            request.freeze = freeze
             request.days = days.names == ["all"] ? ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] : days.names
-            (request.test, request.testText, request.testTimeoutSeconds) = (test, testText, testTimeout.map { Int($0.seconds) })
+            request.test = test
+            request.testText = testText
+            request.testTimeoutSeconds = testTimeout.map { Int($0.seconds) }
             request.everyHours = try every.map { try Self.hours($0, of: "--every") }
             request.alertAfterHours = try alertAfter.map {
                 $0 == "auto" ? 0 : try Self.hours(TimeArgument(argument: $0), of: "--alert-after")
@@ -102,9 +108,17 @@ struct BackupPlanCommand: AsyncParsableCommand {
         func run() async throws {
             let given = try plan.request()
             var request = AddBackupPlanRequest(name: name, tags: plan.tag)
-            (request.targets, request.keep, request.isOn, request.freeze) = (given.targets, given.keep, given.isOn, given.freeze)
-            (request.at, request.everyHours, request.days, request.timeZone) = (given.at, given.everyHours, given.days, given.timeZone)
-            (request.test, request.testText, request.testTimeoutSeconds) = (given.test, given.testText, given.testTimeoutSeconds)
+            request.targets = given.targets
+            request.keep = given.keep
+            request.isOn = given.isOn
+            request.freeze = given.freeze
+            request.at = given.at
+            request.everyHours = given.everyHours
+            request.days = given.days
+            request.timeZone = given.timeZone
+            request.test = given.test
+            request.testText = given.testText
+            request.testTimeoutSeconds = given.testTimeoutSeconds
             request.alertAfterHours = given.alertAfterHours
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let added = try await client.call(BackupAPI.addBackupPlan, body: request)

@@ -40,7 +40,9 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
         func request() throws -> ChangeBackupTargetRequest {
             var request = ChangeBackupTargetRequest()
-            (request.accessKeyID, request.region, request.hostKeys) = (accessKey, region, hostKey.isEmpty ? nil : hostKey)
+            request.accessKeyID = accessKey
+            request.region = region
+            request.hostKeys = hostKey.isEmpty ? nil : hostKey
             (request.caCertificate, request.privateKey) = (try caFile.map(Self.text), try sshKey.map(Self.text))
             (request.key, request.compress) = (try keyFile.map(Self.text).map(RecoverySheet.key), compression.map { $0 == .on })
             if accessKey != nil {
@@ -93,8 +95,12 @@ struct BackupTargetCommand: AsyncParsableCommand {
             let known = try given.key ?? (existing ? try PasswordPrompt.read("Key of the target: ") : nil)
             let former = sheet.flatMap(keyOfFormerTry)
             var request = AddBackupTargetRequest(name: name, address: address, key: known ?? former ?? RecoverySheet.newKey())
-            (request.accessKeyID, request.secretAccessKey, request.region) = (given.accessKeyID, given.secretAccessKey, given.region)
-            (request.caCertificate, request.privateKey, request.hostKeys) = (given.caCertificate, given.privateKey, given.hostKeys)
+            request.accessKeyID = given.accessKeyID
+            request.secretAccessKey = given.secretAccessKey
+            request.region = given.region
+            request.caCertificate = given.caCertificate
+            request.privateKey = given.privateKey
+            request.hostKeys = given.hostKeys
             (request.compress, request.create) = (given.compress, known == nil || create)
             let text = RecoverySheet.text(name: name, address: address, key: request.key)
             // The key must be safe before any backup depends on it.

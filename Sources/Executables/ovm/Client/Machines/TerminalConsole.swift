@@ -45,7 +45,9 @@ final class TerminalConsole: ConsoleStream {
         }
         // This thread may live until the process ends. A blocking read cannot be interrupted, and the shell's descriptor must not become
         // non-blocking.
-        let (typed, demand, isInteractive) = (typed, demand, isInteractive)
+        let typed = typed
+        let demand = demand
+        let isInteractive = isInteractive
         // The first permit is signalled, not given as the initial value: a semaphore that is freed while its value is below the initial one
         // crashes the process.
         demand.signal()

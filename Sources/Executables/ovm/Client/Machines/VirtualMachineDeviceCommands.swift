@@ -77,7 +77,9 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         var force = false
 
         func run() async throws {
-            let (name, disk, force) = (name, disk, force)
+            let name = name
+            let disk = disk
+            let force = force
             try await DeviceChangeRun(options, reason, wait).runNoted("The disk was detached from \(name).", showing: .disks) {
                 client throws(ClientError) in
                 try await client.detach(disk, from: name, force: force)
@@ -125,7 +127,9 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         var image: String
 
         func run() async throws {
-            let (name, image, drive) = (name, image, drive)
+            let name = name
+            let image = image
+            let drive = drive
             try await DeviceChangeRun(options, reason, wait).run("The CD was inserted into \(name).", showing: .disks) { client in
                 try await client.insert(image, into: try await drive.find(in: name, client), of: name)
             }
@@ -250,7 +254,9 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         var force = false
 
         func run() async throws {
-            let (name, interface, force) = (name, interface, force)
+            let name = name
+            let interface = interface
+            let force = force
             try await DeviceChangeRun(options, reason, wait).run("The interface was detached from \(name).", showing: .interfaces) {
                 client throws(ClientError) in
                 try await client.detachInterface(interface, from: name, force: force)

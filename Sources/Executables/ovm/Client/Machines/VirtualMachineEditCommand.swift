@@ -42,7 +42,9 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (name, file, basedOn) = (name, file, basedOn)
+        let name = name
+        let file = file
+        let basedOn = basedOn
         let editor = TextEditor(environment: ProcessInfo.processInfo.environment)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let machine = try await client.machine(name)

@@ -31,7 +31,10 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     var address: String?
 
     func run() async throws {
-        let (pattern, tag, status, server) = (pattern, tag, status, server)
+        let pattern = pattern
+        let tag = tag
+        let status = status
+        let server = server
         try await ClientSession.look(options, watch) { client, console in
             let list = try await client.machines(name: pattern, tag: tag, status: status, server: server, address: address)
             try console.show(list) { MachineText.table(of: list.elements) }

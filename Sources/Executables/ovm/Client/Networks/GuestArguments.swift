@@ -18,7 +18,9 @@ struct FirewallArguments: ParsableArguments {
     var request: ChangeFirewallRequest? {
         guard !allow.isEmpty || !remove.isEmpty || clear else { return nil }
         var request = ChangeFirewallRequest()
-        (request.add, request.remove, request.clear) = (allow.names, remove.names, clear)
+        request.add = allow.names
+        request.remove = remove.names
+        request.clear = clear
         return request
     }
 }
@@ -78,7 +80,9 @@ struct CloudInitArguments: ParsableArguments {
             Console.complain("The file with the user data is empty. To remove the user data, write `--user-data none`.")
             throw ExitCode(1)
         }
-        (request.user, request.hostName, request.nameServers) = (user, hostname, dns.values())
+        request.user = user
+        request.hostName = hostname
+        request.nameServers = dns.values()
         return request
     }
 

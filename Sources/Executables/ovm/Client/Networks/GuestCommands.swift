@@ -45,8 +45,12 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             var request = ChangeInterfaceRequest()
-            (request.addresses, request.gateways, request.trusted) = (ip.values(none: "auto"), gateway.names, trusted)
-            (request.addSharedAddresses, request.removeSharedAddresses, request.network) = (alsoIp.names, removeIp.names, network)
+            request.addresses = ip.values(none: "auto")
+            request.gateways = gateway.names
+            request.trusted = trusted
+            request.addSharedAddresses = alsoIp.names
+            request.removeSharedAddresses = removeIp.names
+            request.network = network
             let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
             try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
             guard !ip.isEmpty, machine.server != nil else { return }

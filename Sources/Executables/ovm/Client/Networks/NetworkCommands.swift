@@ -37,8 +37,12 @@ struct NetworkCommands: AsyncParsableCommand {
 
         var request: NetworkSettingsRequest {
             var request = NetworkSettingsRequest()
-            (request.ranges, request.gateways, request.nameServers) = (range.values(), gateway.values(), dns.values())
-            (request.mtu, request.everyone, request.addGroups) = (mtu, everyone, group.isEmpty ? nil : group.names)
+            request.ranges = range.values()
+            request.gateways = gateway.values()
+            request.nameServers = dns.values()
+            request.mtu = mtu
+            request.everyone = everyone
+            request.addGroups = group.isEmpty ? nil : group.names
             return request
         }
     }
@@ -86,7 +90,9 @@ struct NetworkCommands: AsyncParsableCommand {
                 var request = CreateNetworkRequest(name: name, kind: isPrivate ? "private" : vlan == nil ? "bridge" : "vlan")
                 var firewall = ChangeFirewallRequest()
                 firewall.add = allow.names
-                (request.bridge, request.vlan, request.settings) = (bridge ?? on, vlan, settings.request)
+                request.bridge = bridge ?? on
+                request.vlan = vlan
+                request.settings = settings.request
                 request.settings?.firewall = firewall
                 let network = try await client.settled(try await client.call(NetworkAPI.createNetwork, body: request))
                 try console.confirm(network, NetworkText.sentence(of: network, "created"))

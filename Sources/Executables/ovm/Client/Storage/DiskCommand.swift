@@ -129,7 +129,11 @@ struct DiskCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let (vm, repository, unused, all, deleted) = (vm, repository, unused, all, deleted)
+            let vm = vm
+            let repository = repository
+            let unused = unused
+            let all = all
+            let deleted = deleted
             try await ClientSession.look(options, watch) { client, console in
                 guard !deleted else {
                     let bin = try await client.bin(of: repository)

@@ -64,9 +64,15 @@ struct MachineImportCommand: AsyncParsableCommand {
 
     private func request(_ package: VolumeDocument) -> ImportMachineRequest {
         var request = ImportMachineRequest(package: package.name, name: source.name)
-        (request.size, request.networks, request.domainType) = (choices.size, choices.networks, choices.type?.rawValue)
-        (request.machine, request.firmware, request.os) = (choices.machine, choices.hardware.firmware, choices.hardware.os)
-        (request.repository, request.group, request.format) = (source.repository, source.group, source.format?.rawValue)
+        request.size = choices.size
+        request.networks = choices.networks
+        request.domainType = choices.type?.rawValue
+        request.machine = choices.machine
+        request.firmware = choices.hardware.firmware
+        request.os = choices.hardware.os
+        request.repository = source.repository
+        request.group = source.group
+        request.format = source.format?.rawValue
         (request.newIdentity, request.dryRun) = (newIdentity ? true : nil, dryRun ? true : nil)
         return request
     }

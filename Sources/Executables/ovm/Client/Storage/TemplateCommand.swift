@@ -73,7 +73,9 @@ struct TemplateCommand: AsyncParsableCommand {
                         name: name, description: description, fromPackage: package.name, domainType: choices.type?.rawValue,
                         repository: source.repository, group: source.group)
                     request.format = source.format?.rawValue
-                    (request.machine, request.size, request.networks) = (choices.machine, choices.size, choices.networks)
+                    request.machine = choices.machine
+                    request.size = choices.size
+                    request.networks = choices.networks
                     (request.firmware, request.os) = (choices.hardware.firmware, choices.hardware.os)
                     return try await client.makeTemplate(request, isAwaited: true)
                 }

@@ -35,8 +35,14 @@ struct TemplateSetCommand: AsyncParsableCommand {
 
     private var request: ChangeTemplateRequest {
         var request = ChangeTemplateRequest()
-        (request.name, request.description, request.memoryMiB, request.virtualCPUs) = (name, description, memory?.mebibytes, vcpus)
-        (request.firmware, request.os, request.networks, request.bootOrder) = (hardware.firmware, hardware.os, network.values(), boot)
+        request.name = name
+        request.description = description
+        request.memoryMiB = memory?.mebibytes
+        request.virtualCPUs = vcpus
+        request.firmware = hardware.firmware
+        request.os = hardware.os
+        request.networks = network.values()
+        request.bootOrder = boot
         return request
     }
 
