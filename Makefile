@@ -47,7 +47,7 @@ SLOW := Random|GrowthTests|HostileTests|PropertyTests|IdempotencyTests|RuleTests
 check: ## After a small change: format of the changed files, and the tests of Core (see `make test` for all)
 	files=$$(git diff --name-only --diff-filter=d HEAD -- '*.swift'; git ls-files --others --exclude-standard -- '*.swift'); \
 	  [ -z "$$files" ] || swift format lint --strict --parallel $$files
-	swift test --package-path Tests/Quick --scratch-path .build-check --skip '$(SLOW)'
+	swift test --package-path Tests/System/Quick --scratch-path .build-check --skip '$(SLOW)'
 
 test: deps pages-if-possible lint ## Everything that a change must pass: lint, all tests, the package under systemd, and real Xen
 	@mkdir -p .build && : > $(OVM_NOT_TESTED)
@@ -58,7 +58,7 @@ test: deps pages-if-possible lint ## Everything that a change must pass: lint, a
 	  wait; cat .build/test-tools.log; exit $$status
 	@# The emulated server needs only one core, so it runs beside the compiler and the container.
 	mkdir -p .build/xen-check && cp $(OVM) .build/xen-check/ovm
-	Tests/XenLab/check.sh .build/xen-check/ovm > .build/xen-check/log 2>&1 & \
+	Tests/System/XenLab/check.sh .build/xen-check/ovm > .build/xen-check/log 2>&1 & \
 	  status=0; $(BUILD_TESTS) -c release && $(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) || status=1; \
 	  wait $$! || status=1; cat .build/xen-check/log; exit $$status
 	Tests/run.sh $(CURDIR)/.build/release
@@ -72,87 +72,87 @@ test-tools:
 	@for purpose in package laboratory servers; do Deploy/install-packages.sh $$purpose || true; done
 
 test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian package prometheus)
-	@if command -v promtool >/dev/null; then promtool test rules Tests/Prometheus/ovm-alerts-test.yml; \
+	@if command -v promtool >/dev/null; then promtool test rules Tests/System/Prometheus/ovm-alerts-test.yml; \
 	  else mkdir -p .build; echo "The alerts for Prometheus: promtool is not installed." | tee -a $(OVM_NOT_TESTED); fi
 
 test-unit: package ## Test the package under real systemd, in a container with a simulated Xen (as root; RELEASES=12)
 	@if [ "$$(id -u)" != 0 ]; then echo "The package under systemd: its container needs root." | tee -a $(OVM_NOT_TESTED); exit; fi; \
 	  Deploy/install-packages.sh servers; \
-	  for release in $(RELEASES); do Tests/Server/test-unit.py $(PACKAGES)/debian$$release $$release; done
+	  for release in $(RELEASES); do Tests/System/Server/test-unit.py $(PACKAGES)/debian$$release $$release; done
 
 test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow the documents (as root, 45 minutes)
 	Deploy/install-packages.sh laboratory
 	Deploy/install-packages.sh servers
-	Tests/Server/test-server.py $(PACKAGES) $(PARTS)
+	Tests/System/Server/test-server.py $(PACKAGES) $(PARTS)
 
 .PHONY: test-model
 test-model: ## Check the rules of leases and fencing with Spin, and that each broken rule is found (2 minutes, 1.1 GiB)
 	@Deploy/install-packages.sh model
-	Tests/FencingModel/check.sh
+	Tests/System/FencingModel/check.sh
 
 test-xl: release ## Compare how ovm and xl read disks and vm.cfg files (needs libxen-dev, no Xen)
-	OVM_BINARY=$(OVM) Tests/XlComparison/compare-readers.py
+	OVM_BINARY=$(OVM) Tests/System/XlComparison/compare-readers.py
 
 test-xen: release ## Test the agent on real Xen in emulated servers, 15 to 45 minutes (THOROUGH=1: some more steps)
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	THOROUGH=$(THOROUGH) Tests/XenLab/all-hosts.sh $(OVM)
+	Tests/System/XenLab/build-image.sh
+	THOROUGH=$(THOROUGH) Tests/System/XenLab/all-hosts.sh $(OVM)
 
 test-xen-hvm: release ## Test an HVM machine on real Xen (RESTRICTED=0 PICTURE=hvm-screen.png: also a picture of its screen)
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/hvm.sh $(OVM) $(or $(PICTURE),.build/hvm-screen.png)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/hvm.sh $(OVM) $(or $(PICTURE),.build/hvm-screen.png)
 
 test-xen-uefi: release ## Import a UEFI machine from an OVA, and boot it on real Xen
 	Deploy/install-packages.sh laboratory
 	Deploy/install-packages.sh uefi
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/uefi.sh $(OVM)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/uefi.sh $(OVM)
 
 .PHONY: test-fencing
 test-fencing: release ## Test high availability on three emulated Xen servers with systemd and NFS, 45 minutes (PARTS='power both')
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	LEASE=$(LEASE) Tests/XenLab/fencing.sh $(OVM) $(PARTS)
+	Tests/System/XenLab/build-image.sh
+	LEASE=$(LEASE) Tests/System/XenLab/fencing.sh $(OVM) $(PARTS)
 
 test-backup-xen: release ## Test snapshots and backups of a writing guest in an emulated Xen server (PARTS='xfs thin plain freeze')
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/backup.sh $(OVM) $(PARTS)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/backup.sh $(OVM) $(PARTS)
 
 test-moves: release ## Move the disks of a writing guest, and migrate it between local disks, in emulated servers
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/moves.sh $(OVM)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/moves.sh $(OVM)
 
 .PHONY: test-networks
 test-networks: release ## Test networks, filters and cloud-init in emulated Xen servers (as root; PARTS='filter cloud hvm')
 	Deploy/install-packages.sh laboratory
 	Deploy/install-packages.sh cloud-init
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/networks.sh $(OVM) $(PARTS)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/networks.sh $(OVM) $(PARTS)
 
 test-storage: release ## Test the storage on a real LVM thin pool, on NFS 4.2 and on a SAN, in emulated servers
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/storage.sh $(OVM)
-	Tests/XenLab/san.sh $(OVM)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/storage.sh $(OVM)
+	Tests/System/XenLab/san.sh $(OVM)
 
 .PHONY: test-cloud-init
 test-cloud-init: deps ## Boot Debian's cloud-init with our seed images in QEMU (as root, 10 minutes for each of RELEASES)
 	@Deploy/install-packages.sh cloud-init
 	$(BUILD_TESTS)
-	for release in $(RELEASES); do Tests/CloudInit/test.sh $$release swift test --skip-build --filter writeGuestSeeds || exit; done
+	for release in $(RELEASES); do Tests/System/CloudInit/test.sh $$release swift test --skip-build --filter writeGuestSeeds || exit; done
 
 .PHONY: test-ansible
 test-ansible: release ## Test Deploy/ansible with ansible-core and a demonstration pool
 	@Deploy/install-packages.sh ansible
-	Tests/Ansible/test.py $(OVM)
+	Tests/System/Ansible/test.py $(OVM)
 
 .PHONY: test-backup
 test-backup: deps ## Test backups with a real SSH server, a real S3 server with object lock, and two versions of restic (as root)
 	@Deploy/install-packages.sh backup
-	Tests/Backup/install-servers.sh .build/backup-servers
+	Tests/System/Backup/install-servers.sh .build/backup-servers
 	$(BUILD_TESTS)
 	for restic in /usr/bin/restic $(CURDIR)/.build/backup-servers/conda/bin/restic; do \
 	  OVM_RESTIC=$$restic OVM_BACKUP_SERVERS=$(CURDIR)/.build/backup-servers swift test --skip-build --no-parallel --filter BackupStoreTests; \
@@ -175,42 +175,42 @@ demo-once: demo-build ## Run the steps of the demo once; exit status 0 if all su
 
 bench: release ## Measure writes, reads, failovers, power cuts, hostile clients, every route, the storage, backups and the web UI, with three agents
 	Deploy/install-packages.sh benchmarks
-	Tests/Benchmarks/bench.py $(OVM) --json .build/bench.json
-	Tests/Benchmarks/placement.py --json .build/bench-placement.json
-	Tests/Benchmarks/failover.sh $(OVM) 50
+	Tests/System/Benchmarks/bench.py $(OVM) --json .build/bench.json
+	Tests/System/Benchmarks/placement.py --json .build/bench-placement.json
+	Tests/System/Benchmarks/failover.sh $(OVM) 50
 	Deploy/install-packages.sh chaos
-	Tests/Benchmarks/availability.py $(OVM) --json .build/bench-availability.json
-	Tests/Benchmarks/hostile-clients.sh $(OVM)
-	Tests/Benchmarks/routes.py $(OVM) --json .build/bench-routes.json
-	Tests/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
-	Tests/Benchmarks/backup.py $(OVM) --json .build/bench-backup.json
-	Tests/Benchmarks/network.py --json .build/bench-network.json
+	Tests/System/Benchmarks/availability.py $(OVM) --json .build/bench-availability.json
+	Tests/System/Benchmarks/hostile-clients.sh $(OVM)
+	Tests/System/Benchmarks/routes.py $(OVM) --json .build/bench-routes.json
+	Tests/System/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
+	Tests/System/Benchmarks/backup.py $(OVM) --json .build/bench-backup.json
+	Tests/System/Benchmarks/network.py --json .build/bench-network.json
 	@$(MAKE) --no-print-directory deps-web
-	.build/web/bin/python Tests/Benchmarks/pages.py $(OVM) --json .build/bench-pages.json
+	.build/web/bin/python Tests/System/Benchmarks/pages.py $(OVM) --json .build/bench-pages.json
 
 bench-peers: release ## Compare ovm with three Incus servers and with three etcd servers, in the same run (as root)
 	Deploy/install-packages.sh peers
-	unshare --net --mount Tests/Benchmarks/pool-work.py $(OVM) --json .build/bench-pool-work.json
-	Tests/Benchmarks/bench.py $(OVM) --peers --json .build/bench-peers.json
-	Tests/Benchmarks/placement.py --peers --json .build/bench-placement.json
+	unshare --net --mount Tests/System/Benchmarks/pool-work.py $(OVM) --json .build/bench-pool-work.json
+	Tests/System/Benchmarks/bench.py $(OVM) --peers --json .build/bench-peers.json
+	Tests/System/Benchmarks/placement.py --peers --json .build/bench-placement.json
 
 bench-xen: release ## Measure starts, stops and migrations with ovm and with xl, on real Xen in emulated servers
 	Deploy/install-packages.sh laboratory
-	Tests/XenLab/build-image.sh
-	Tests/XenLab/bench.sh $(OVM)
-	Tests/XenLab/bench-disks.sh $(OVM)
+	Tests/System/XenLab/build-image.sh
+	Tests/System/XenLab/bench.sh $(OVM)
+	Tests/System/XenLab/bench-disks.sh $(OVM)
 
 chaos: release ## Kill, stop and cut off real agents and holders, then judge the history (DURATION=600 SEED=7 SERVERS=3 PROFILE=fast)
 	Deploy/install-packages.sh chaos
-	Tests/Chaos/chaos.py $(OVM) --history .build/chaos-history.jsonl $(if $(DURATION),--duration $(DURATION)) \
+	Tests/System/Chaos/chaos.py $(OVM) --history .build/chaos-history.jsonl $(if $(DURATION),--duration $(DURATION)) \
 	  $(if $(SEED),--seed $(SEED)) $(if $(SERVERS),--servers $(SERVERS)) $(if $(PROFILE),--profile $(PROFILE))
 
 test-halted: release ## Check with real processes that a halted agent keeps its lease, in a pool without slots (a minute)
 	Deploy/install-packages.sh chaos
-	Tests/Chaos/halted.py $(OVM)
+	Tests/System/Chaos/halted.py $(OVM)
 
 test-judge: ## Test the judge of `make chaos` with planted faults (a second)
-	python3 Tests/Chaos/test_judge.py
+	python3 Tests/System/Chaos/test_judge.py
 
 soak: deps ## Kill agents under load, and check that no acknowledged write is lost (KILLS=2000)
 	$(BUILD_TESTS)
@@ -241,12 +241,12 @@ openapi: ## Write docs/reference/openapi.json again, after a change of an endpoi
 
 deps-api: ## Install schemathesis (from PyPI) and Glewlwyd (from Debian) into .build, and python3-venv if it is missing (as root)
 	@Deploy/install-packages.sh python
-	@Tests/API/install-schemathesis.sh .build/schemathesis
-	@Tests/API/install-glewlwyd.sh .build/glewlwyd
+	@Tests/System/API/install-schemathesis.sh .build/schemathesis
+	@Tests/System/API/install-glewlwyd.sh .build/glewlwyd
 
 test-api: build deps-api ## Test logins with a real provider, and the query port with schemathesis (SEED=7 EXAMPLES=50)
-	Tests/API/sign-on.py .build/debug/ovm .build/glewlwyd
-	Tests/API/test-api.sh $(CURDIR)/.build/debug/ovm $(CURDIR)/.build/schemathesis/bin/schemathesis $(SEED)
+	Tests/System/API/sign-on.py .build/debug/ovm .build/glewlwyd
+	Tests/System/API/test-api.sh $(CURDIR)/.build/debug/ovm $(CURDIR)/.build/schemathesis/bin/schemathesis $(SEED)
 
 pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it for the next build of the program
 	@Deploy/install-packages.sh pages
@@ -255,7 +255,7 @@ pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it 
 
 deps-web: ## Install Chromium (as root), and Playwright and axe into .build/web
 	@Deploy/install-packages.sh browser
-	@[ -x .build/web/bin/pytest ] || { python3 -m venv .build/web && .build/web/bin/pip install --quiet -r Tests/Web/requirements.txt; }
+	@[ -x .build/web/bin/pytest ] || { python3 -m venv .build/web && .build/web/bin/pip install --quiet -r Tests/System/Web/requirements.txt; }
 
 test-web-types: ## Check the code of the web UI against the types of docs/reference/openapi.json (seconds)
 	@Deploy/install-packages.sh types
@@ -263,29 +263,29 @@ test-web-types: ## Check the code of the web UI against the types of docs/refere
 	tsc --project Sources/WebUI
 
 test-web: pages release deps-web test-web-types ## Test the web UI in a browser, with a real pool
-	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/Web
+	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/System/Web
 
 test-web-backups: pages release deps-web ## Make and restore backups in a browser, with restic (about two minutes)
-	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/Web/slow_backups.py
+	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/System/Web/slow_backups.py
 
 contact-sheets: pages release deps-web ## Take pictures of all screens, in both themes and sizes, into .build/contact-sheets
-	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/Web/every_screen.py .build/contact-sheets
+	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/System/Web/every_screen.py .build/contact-sheets
 
 screenshots: pages release deps-web ## Take the pictures of the README again
-	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/Web/screenshots.py
+	OVM=$(CURDIR)/$(OVM) .build/web/bin/python Tests/System/Web/screenshots.py
 
 # The modules of the layers Adapters and Services. Simulated pools have only one thread, so the thread sanitizer skips them. The address
 # sanitizer skips the long simulations, which would take half an hour and use only memory-safe code.
 SANITIZED := OpenSSLTransportTests|DiskImagesTests|WireFormatTests|SQLiteStorageTests|SimulatedHostTests|ServerEnvironmentTests|AgentRuntimeTests|PeerNetworkingTests|APIServerTests|APIClientTests|PoolSetupTests|VolumeStorageTests|BackupStoreTests
 
 test-sanitize: deps ## Run the tests of Adapters and Services with the thread and the address sanitizer
-	TSAN_OPTIONS=suppressions=$(CURDIR)/Tests/Sanitizers/thread.txt \
+	TSAN_OPTIONS=suppressions=$(CURDIR)/Tests/System/Sanitizers/thread.txt \
 	  swift test --no-parallel --sanitize=thread --scratch-path .build-thread --filter '$(SANITIZED)'
 	ASAN_OPTIONS=detect_leaks=0 swift test --no-parallel --sanitize=address --scratch-path .build-address --filter '$(SANITIZED)|SimulationKitTests' \
 	  --skip SimulationKitTests.PoolSimulationTests
 
-fuzz: ## Fuzz with libFuzzer: all targets, or TARGET=TarArchive (see Tests/Fuzzing/Targets; RUNS=20000)
-	for target in $(or $(TARGET),$$(ls Tests/Fuzzing/Targets | sed 's/Fuzz$$//')); do Tests/Fuzzing/fuzz.sh $$target $(RUNS); done
+fuzz: ## Fuzz with libFuzzer: all targets, or TARGET=TarArchive (see Tests/System/Fuzzing/Targets; RUNS=20000)
+	for target in $(or $(TARGET),$$(ls Tests/System/Fuzzing/Targets | sed 's/Fuzz$$//')); do Tests/System/Fuzzing/fuzz.sh $$target $(RUNS); done
 
 clean: ## Delete everything that was built
 	rm -rf .build .build-check .build-thread .build-address .build-fuzz

@@ -17,7 +17,7 @@ case $purpose in
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
     packages+=(fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
-  # For `make test-backup`. The SSH server is only unpacked: see install-servers.sh in Tests/Backup.
+  # For `make test-backup`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
@@ -32,21 +32,21 @@ case $purpose in
   firmware) packages=("${firmware[@]}") ;;
   # For `make test-xen-uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
   uefi) packages=("${firmware[@]}" grub-efi-amd64-bin mtools fdisk xorriso qemu-utils) ;;
-  # For Tests/Server. grub-pc-bin has only files: it does not change how this computer boots.
+  # For Tests/System/Server. grub-pc-bin has only files: it does not change how this computer boots.
   servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
   # For `make test-cloud-init`.
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
-  # For Tests/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
+  # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime gcc libc6-dev) ;;
-  # For Tests/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
+  # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup) ;;
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
-  # For Tests/Chaos, which gives each server a network namespace.
+  # For Tests/System/Chaos, which gives each server a network namespace.
   chaos) packages=(python3 iproute2 nftables util-linux) ;;
   # For programs that install-schemathesis.sh takes from PyPI.
   python) packages=(python3-venv) ;;
-  # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
+  # For Tests/System/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
   # reads the QR code of a second factor, and oathtool makes its codes.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools) ;;
   *)

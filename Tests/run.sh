@@ -22,7 +22,7 @@ beside computing "$computing"
 beside waiting "$waiting"
 web=.build/web/bin/pytest
 if [ -x $web ] && [ -f Sources/WebUI/packed/digest.h ]; then
-  OVM=$1/ovm timeout 2400 $web -q -rfEs -p no:cacheprovider Tests/Web >"$logs/web" 2>&1 &
+  OVM=$1/ovm timeout 2400 $web -q -rfEs -p no:cacheprovider Tests/System/Web >"$logs/web" 2>&1 &
   processes+=($!)
 else
   echo "The web UI: it needs \`make pages deps-web\`." | tee -a "$not_tested" >"$logs/web"

@@ -8,7 +8,7 @@ import Testing
 
 /// A server on loopback. It ends with this object.
 private final class Server {
-    /// The folder that Tests/Backup/install-servers.sh has filled.
+    /// The folder that Tests/System/Backup/install-servers.sh has filled.
     static let programs = ProcessInfo.processInfo.environment["OVM_BACKUP_SERVERS"] ?? ""
 
     let port: Int

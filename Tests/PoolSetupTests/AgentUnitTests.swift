@@ -46,7 +46,7 @@ final class AgentUnitTests {
         #expect(error?.exitCode == 1)
     }
 
-    /// The unit of the package. Tests/Server runs it.
+    /// The unit of the package. Tests/System/Server runs it.
     private static func shipped() throws -> String {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         return try String(contentsOf: root.appending(path: "Deploy/ovm-agent.service"), encoding: .utf8)

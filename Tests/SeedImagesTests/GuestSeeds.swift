@@ -4,7 +4,7 @@ import PoolModel
 import SeedImages
 import Testing
 
-/// Tests/CloudInit/test.sh puts keys and user data into this folder, and boots a guest with each image.
+/// Tests/System/CloudInit/test.sh puts keys and user data into this folder, and boots a guest with each image.
 private let folder = ProcessInfo.processInfo.environment["OVM_GUEST_SEEDS"]
 
 @Test("the images for `make test-cloud-init` are written", .enabled(if: folder != nil))

@@ -131,8 +131,8 @@ private enum Repository {
     private let verdicts: [[String]]
 
     init() throws {
-        model = try Repository.text("Tests/FencingModel/fencing.pml")
-        verdicts = try Repository.rows("Tests/FencingModel/verdicts.txt", cells: 3)
+        model = try Repository.text("Tests/System/FencingModel/fencing.pml")
+        verdicts = try Repository.rows("Tests/System/FencingModel/verdicts.txt", cells: 3)
     }
 
     @Test("the model names the constants of the code")

@@ -7,7 +7,7 @@ struct AlertTests {
     private static func text(_ name: String) throws -> String {
         try String(
             contentsOf: LayeringTests.root.appending(
-                path: (name.hasSuffix("-test.yml") ? "Tests/Prometheus/" : "Deploy/prometheus/") + name), encoding: .utf8)
+                path: (name.hasSuffix("-test.yml") ? "Tests/System/Prometheus/" : "Deploy/prometheus/") + name), encoding: .utf8)
     }
 
     /// The metrics that the agent defines.

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""Takes the pictures of the README: `make screenshots`."""
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+
+from playwright.sync_api import expect, sync_playwright
+
+from conftest import Pool, launch, log_in
+from test_consoles import wait_for_colours
+
+PICTURES = Path(__file__).resolve().parents[3] / "Sources" / "WebUI" / "pictures"
+
+
+def take(page, name):
+    page.mouse.move(0, 0)
+    page.wait_for_timeout(300)
+    page.screenshot(path=PICTURES / name)
+    subprocess.run(["pngquant", "--force", "--strip", "--speed", "1", "--ext", ".png", "64", PICTURES / name], check=True)
+    print(f"{PICTURES / name}: {(PICTURES / name).stat().st_size // 1024} KiB")
+
+
+def main():
+    PICTURES.mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
+        pool = Pool(os.environ["OVM"], f"{folder}/pool")
+        try:
+            browser = launch(playwright)
+            context = browser.new_context(storage_state=log_in(browser, pool), ignore_https_errors=True, viewport={"width": 1280, "height": 720})
+            page = context.new_page()
+            # The charts need some measurements.
+            page.wait_for_timeout(150_000)
+            page.goto(f"{pool.address}ui/")
+            expect(page.locator(".connection.live")).to_be_visible()
+            take(page, "pool.png")
+            page.goto(f"{pool.address}ui/vms/web01/display")
+            wait_for_colours(page)
+            page.keyboard.type("anna\necho Hello from the browser\n")
+            take(page, "display.png")
+            pool.run("vm", "set", "web01", "--description", "The web shop")
+            pool.run("vm", "tag", "set", "web01", "team", "shop")
+            page.goto(f"{pool.address}ui/vms/web01")
+            page.wait_for_timeout(3000)
+            take(page, "machine.png")
+        finally:
+            pool.close()
+
+
+main()

@@ -1,0 +1,49 @@
+"""The whole way of an alert: real agents, the web UI, the command line, a real mail server and a webhook."""
+import json, pathlib, subprocess
+
+import pytest
+from conftest import eventually
+from playwright.sync_api import expect
+
+
+@pytest.fixture
+def receivers(pool, tmp_path):
+    program = pathlib.Path(__file__).parents[2] / "AlertingTests" / "receivers.py"
+    with subprocess.Popen(["/usr/bin/python3", program, tmp_path], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        yield json.loads(process.stdout.readline())
+        pool.run("alert", "unset", "mail", "webhook")
+
+
+def test_an_alert_appears_is_sent_and_ends(tab, pool, receivers, tmp_path):
+    def ways(text):
+        file = tmp_path / "received"
+        messages = [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
+        return {message["way"] for message in messages if text in message["text"]}
+
+    certificate, key = tmp_path / "chain.pem", tmp_path / "web.pem"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "3", "-subj", "/CN=a.example",
+         "-addext", "subjectAltName=DNS:a.example", "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    screen = tab()
+    page = screen.open("alerts")
+    pool.run("pool", "certificate", "set", str(certificate), str(key))
+    pool.run("alert", "set", "--webhook", text=f"http://127.0.0.1:{receivers['http']}/s3cret\n")
+
+    page.get_by_role("button", name="Change").click()
+    page.get_by_label("Recipients").fill("ops@example.org")
+    page.get_by_label("Mail server").fill(f"smtp://127.0.0.1:{receivers['starttls']}")
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("definition").filter(has_text="ops@example.org")).to_be_visible()
+    page.get_by_role("button", name="Send a test").click()
+    expect(page.get_by_text("has sent a test message")).to_have_count(2)
+    assert ways("This is a test") == {"mail", "webhook"}
+
+    expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Warning", timeout=20_000)
+    eventually(lambda: ways("WARNING: The organisation's certificate") == {"mail", "webhook"})
+    assert "ovm pool certificate set" in pool.run("alert", "ls")
+    assert "s3cret" not in pool.run("alert", "settings", "-o", "json") + page.content()
+
+    pool.run("pool", "certificate", "rm")
+    eventually(lambda: ways("no longer so: The organisation's certificate") == {"mail", "webhook"}, seconds=30)
+    expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Over")
+    screen.check()

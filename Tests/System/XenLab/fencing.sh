@@ -1,0 +1,214 @@
+#!/usr/bin/env bash
+# High availability on real Xen: three emulated servers with systemd and the units of the package. A fourth one is their NFS server.
+#
+#   fencing.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
+#
+# The parts, by default all: holder network storage everybody both stall power orderly all-off. LEASE is normal, patient or 20s.
+# The guests write numbered blocks all the while. After each part, the blocks of each disk must form one chain (Guest/init).
+program=$(realpath "${1:?PROGRAM}")
+all="holder network storage everybody both stall power orderly all-off"
+parts=${*:2}
+parts=${parts:-$all}
+for part in $parts; do [[ " $all " == *" $part "* ]] || { echo "There is no part '$part'. Use: $all" >&2; exit 2; }; done
+servers="1 2 3 4" members="1 2 3" nas=4 machines="one two"
+# At full speed, the beats and heartbeats of four emulated servers alone need more than two cores.
+export SYSTEMD=1 DOM0_MEMORY=512 SLOWDOWN=${SLOWDOWN:-3}
+LEASE=${LEASE:-normal} ELECTION=${ELECTION:-2000}
+# The lease in seconds, and a time after which the pool would have fenced a server.
+case $LEASE in patient) lease=45 ;; normal) lease=10 ;; *) lease=${LEASE%s} ;; esac
+long=$((lease + 15))
+. "$(dirname "$0")/agent-steps.sh"
+roots=(--storage-root /nfs)
+
+# idle SECONDS: lets this many seconds of the emulated servers pass. since START: prints how many have passed since $SECONDS was START.
+idle() { sleep $(($1 * SLOWDOWN)); }
+since() { echo $(((SECONDS - $1) / SLOWDOWN)); }
+has() { [[ " $parts " == *" $1 "* ]]; }
+others() { for id in $members; do [ "$id" = "$1" ] || echo "$id"; done; }
+holder() { in_dom0 "-$1" "systemctl show --value -p MainPID ovm-lease-holder"; }
+# logged SERVER TEXT: prints how often the holder has logged this text.
+logged() { in_dom0 "-$1" "grep -c '$2' /var/log/ovm/holder.log || true"; }
+# fixed NAME: prints the server, the boot and the domain of a machine. They change if the machine is started again.
+fixed() { echo "xen$(place "$1") $(in_dom0 "-$(place "$1")" "echo \$(cat /proc/sys/kernel/random/boot_id) \$(xl domid $1)")"; }
+remember() { for name in $machines; do fixed $name; done > "$work/before"; }
+unharmed() { for name in $machines; do fixed $name; done | diff "$work/before" -; }
+writes() { server=$(place "$1"); counts_on "$1" >/dev/null; }
+# links cut|heal SERVER OTHER...
+links() { for id in "${@:3}"; do ./boot.sh "$1" "$2" "$id"; done; }
+
+# install_units SERVER: the units of the package, with their logs in files. There is no journal.
+install_units() {
+  ./run-binary.sh --copy-only "$1" "$program"
+  cat > "$SHARE/at-boot.$1" <<BOOT
+. /host/guests.sh
+cp /host/units/*.service /etc/systemd/system/
+ln -sf /disk/bin/ovm /usr/bin/ovm
+for pair in agent:ovm lease-holder:holder guests:guests; do
+  mkdir -p /etc/systemd/system/ovm-\${pair%:*}.service.d
+  printf '[Service]\nStandardOutput=append:/var/log/ovm/%s.log\n' \${pair#*:} > /etc/systemd/system/ovm-\${pair%:*}.service.d/log.conf
+done
+mount_nfs $nas
+# This kernel loads no module by itself.
+modprobe nf_tables
+mkdir -p /etc/systemd/system/multi-user.target.wants
+[ ! -e /var/lib/ovm/agent.json ] || ln -sf ../ovm-agent.service /etc/systemd/system/multi-user.target.wants/
+BOOT
+  in_dom0 "-$1" "cp /host/at-boot.$1 /disk/at-boot; bash /disk/at-boot; until_true $PATIENCE systemctl daemon-reload"
+}
+start_agent() {
+  in_dom0 "-$1" "sync; systemctl start ovm-agent"
+  until_true $PATIENCE 'pool pool master'
+}
+# is_whole: whether each server has both ways to renew its lease, and each machine runs with protection.
+is_whole() {
+  pool server ls -o json | python3 -c 'import json, sys
+sys.exit([(server["isReachable"], server["lease"].get("renewal")) for server in json.load(sys.stdin)["servers"]] != [(True, "both")] * 3)' || return 1
+  for name in $machines; do is $name Running && of $name protection | grep -q "'status': 'protected'" || return 1; done
+}
+# chains: checks the blocks of all disks, on the NFS server.
+chains() {
+  for name in $machines; do
+    in_dom0 -$nas "tr -d '\0' < /disk/nfs/disks/$name.img" | awk -v name=$name '
+      $1 != NR - 1 || $3 != (NR == 1 ? "none" : run) || ($2 != run && seen[$2]++) { print name ": wrong block " $0; wrong = 1 }
+      $2 != run { runs++ } { run = $2 }
+      END { printf "%s: %d blocks of %d runs; ", name, NR, runs; exit wrong || NR == 0 }'
+  done
+}
+settles() {
+  until_true $PATIENCE is_whole
+  for name in $machines; do writes $name; done
+  chains
+}
+# goes_off SERVER: waits until the watchdog or the holder has reset the server.
+goes_off() { until_true $PATIENCE "! ./boot.sh alive $1"; }
+# leaves NAME SERVER: waits until the machine runs and writes on another server.
+leaves() {
+  local from=$SECONDS
+  until_true $PATIENCE "is $1 Running && [ \$(place $1) != $2 ]"
+  echo "on xen$(place "$1") after $(since $from) s more" > "$work/left"
+  writes "$1"
+  cat "$work/left"
+}
+returns() { ./boot.sh start "$1"; ./boot.sh wait "$1"; settles; }
+# is_reset SERVER: the watchdog must reset the server, and only then may the machine start elsewhere.
+is_reset() {
+  local from=$SECONDS
+  while ./boot.sh alive "$1"; do
+    [ $(since $from) -le $((lease + 10)) ] || { echo "xen$1 is still on"; return 1; }
+    sleep 0.5
+  done
+  grep -aq "Watchdog timer fired" "$RUN/$1.log"
+  echo "reset after $(since $from) s"
+}
+
+rm -rf "$SHARE/units"
+mkdir "$SHARE/units"
+cp ../../../Deploy/ovm-{agent,guests,lease-holder}.service "$SHARE/units/"
+needs "four servers boot" './boot.sh up 4; in_dom0 -$nas serve_nfs'
+needs "the units are installed" 'install_units 1; install_units 2 & second=$!; install_units 3; wait $second'
+needs "a pool is created" 'found; start_agent 1'
+needs "two servers join" 'joins 2; joins 3; pool_file'
+needs "the pool gets NFS and leases" 'pool storage add /nfs --name nas
+  until_true $PATIENCE "pool pool set --ha-lease $LEASE --ha-slots nas"'
+needs "protected machines write" '
+  for name in $machines; do
+    pool disk create $name --size 4M --repository nas
+    machine $name pv blocks=xvda "disk = [\"/nfs/disks/$name.img,raw,xvda,w\"]"
+    pool vm start $name
+  done
+  settles'
+needs "the storage has no foreign file" 'pool storage check nas'
+
+if has holder; then
+  victim=$(place one)
+  needs "holder killed: a new one takes over" '
+    remember
+    for signal in KILL TERM; do
+      former=$(holder $victim)
+      in_dom0 -$victim "systemctl kill --signal=$signal ovm-lease-holder"
+      until_true $PATIENCE "[ \$(holder $victim) -gt $former ] && in_dom0 -$victim systemctl is-active ovm-lease-holder"
+    done
+    [ "$(logged $victim "taken over")" -ge 2 ]'
+  needs "agent stopped: nothing happens" '
+    in_dom0 -$victim "systemctl stop ovm-agent"; idle $long; start_agent $victim; settles; unharmed'
+  needs "holder stopped: reset" 'in_dom0 -$victim "kill -STOP $(holder $victim)"; is_reset $victim'
+  needs "  the machine starts elsewhere" 'leaves one $victim'
+  needs "  the server returns" 'returns $victim'
+fi
+
+if has network; then
+  victim=$(place one)
+  needs "one without network: nothing happens" '
+    remember; before=$(logged $victim "lease has ended")
+    links cut $victim $(others $victim); idle $long; links heal $victim $(others $victim)
+    [ "$(logged $victim "lease has ended")" = "$before" ]; settles; unharmed'
+fi
+
+if has storage; then
+  victim=$(place one)
+  # After a minute the server gives its machines up, and TCP adds its backoff to the cut.
+  needs "one without storage: the disks wait" '
+    remember; before=$(logged $victim "lease has ended")
+    links cut $victim $nas; idle 25; links heal $victim $nas
+    [ "$(logged $victim "lease has ended")" = "$before" ]; settles; unharmed'
+fi
+
+if has everybody; then
+  needs "all without network: frozen, thawed" '
+    remember; victim=$(place one); before=$(logged $victim "run again")
+    for id in $members; do ./boot.sh isolate $id; done
+    idle 60
+    in_dom0 -$victim "[[ \$(state one) == *p* ]]"
+    for id in $members; do ./boot.sh join $id; done
+    settles; unharmed; [ "$(logged $victim "run again")" -gt "$before" ]'
+fi
+
+if has both; then
+  victim=$(place one)
+  needs "one without both: starts elsewhere" './boot.sh isolate $victim; leaves one $victim; in_dom0 -$victim "[[ \$(state one) == *p* ]]"'
+  # The guest's last write waits in Domain-0. Without the bar, NFS would now send it over a block of the new run.
+  needs "  the bar holds its last write" '
+    in_dom0 -$victim "grep -qv \" 0$\" /sys/block/loop*/inflight"
+    links heal $victim $nas; in_dom0 -$victim "until_true $PATIENCE ping -c 1 10.77.0.$nas"; idle 30; chains'
+  needs "  the server reboots and returns" './boot.sh join $victim; goes_off $victim; returns $victim'
+fi
+
+if has stall; then
+  victim=$(place one)
+  needs "Domain-0 stalls: reset" '
+    in_dom0 -$victim "echo -1 > /proc/sys/kernel/sched_rt_runtime_us
+      (sleep 1; exec chrt -f 99 bash -c \"while :; do :; done\") </dev/null >/dev/null 2>&1 &"
+    is_reset $victim'
+  needs "  the machine starts elsewhere" 'leaves one $victim'
+  needs "  the server returns" 'returns $victim'
+fi
+
+if has power; then
+  victim=$(place one)
+  needs "power cut: starts elsewhere" './boot.sh power-cut $victim; leaves one $victim'
+  needs "  the server returns" 'returns $victim'
+fi
+
+if has orderly; then
+  victim=$(place one)
+  # A migrated guest does not boot again, so its disk gets no new run.
+  needs "orderly shutdown: evacuated" '
+    runs() { chains | grep -o "[0-9]* runs"; }
+    before=$(runs)
+    in_dom0 -$victim "systemctl start --no-block power-off"
+    goes_off $victim; leaves one $victim
+    [ "$(runs)" = "$before" ]
+    [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]'
+  needs "  the server returns" 'returns $victim'
+fi
+
+if has all-off; then
+  needs "all off and on: all run again" '
+    for id in $members; do ./boot.sh power-cut $id; done
+    for id in $members; do ./boot.sh start $id; done
+    for id in $members; do ./boot.sh wait $id; done
+    until_true $PATIENCE "[ \$(domains one $members) = 1 ] && [ \$(domains two $members) = 1 ]"; settles'
+fi
+
+echo "$failures failures, $SECONDS s"
+[ $failures = 0 ]
