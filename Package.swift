@@ -285,7 +285,8 @@ let testTargets: [Target] = [
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(
         of: "XenAdapter",
-        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "Leases"], settings: xenHeaders),
+        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "Leases", "CXenLight"],
+        settings: xenHeaders),
     tests(
         of: "AgentRuntime",
         alsoImport: [

@@ -1,3 +1,4 @@
+import CXenLight
 import Foundation
 import Glibc
 import Testing
@@ -65,6 +66,27 @@ struct ChildProcessTests {
         pthread_sigmask(SIG_BLOCK, &all, &former)
         defer { pthread_sigmask(SIG_SETMASK, &former, nil) }
         #expect(try end(of: "kill -\(signal) $$; exit 0") == .killed(signal))
+    }
+
+    @Test("a child that finds a lock taken is replaced, so it cannot wait for ever")
+    func replacesLockedChild() throws {
+        try #require(XenLibrary.isPreparingChildren)
+        // The children count themselves in shared memory. The first one waits as for the lock of a thread that it does not have.
+        let children = try #require(mmap(nil, 4_096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0))
+        defer { munmap(children, 4_096) }
+
+        let child = ovm_fork_with_free_locks(
+            { children in
+                guard let count = children?.assumingMemoryBound(to: Int32.self) else { return }
+                count.pointee += 1
+                while count.pointee == 1 { pause() }
+            }, children)
+        if child == 0 { _exit(7) }
+
+        var status: Int32 = 0
+        try #require(child > 0 && waitpid(child, &status, 0) == child)
+        #expect(status >> 8 == 7)
+        #expect(children.load(as: Int32.self) >= 2)
     }
 
     private enum End: Equatable {

@@ -22,6 +22,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* The newest that the headers of all supported releases accept. */
@@ -34,6 +35,7 @@
 #include <libxl.h>
 #include <libxl_event.h>
 #include <libxl_utils.h>
+#include <xencall.h>
 #include <xenstore.h>
 #include <xentoollog.h>
 
@@ -63,6 +65,7 @@ static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_conf
 #endif
 }
 
+/* The last two belong to libxencall, which libxl loads. */
 #define OVM_LIBXL_FUNCTIONS(X) \
     X(libxl_ctx_alloc) X(libxl_ctx_free) X(libxl_childproc_setmode) X(libxl_error_to_string) \
     X(libxl_list_domain) X(libxl_dominfo_list_free) X(libxl_domain_info) X(libxl_dominfo_dispose) \
@@ -81,7 +84,8 @@ static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_conf
     X(libxl_device_disk_getinfo) X(libxl_diskinfo_init) X(libxl_diskinfo_dispose) \
     X(libxl_device_disk_list) X(libxl_device_disk_list_free) X(libxl_device_disk_dispose) X(libxl_device_disk_to_json) \
     X(libxl_device_nic_add) X(libxl_device_nic_remove) X(libxl_device_nic_destroy) \
-    X(libxl_device_nic_list) X(libxl_device_nic_list_free) X(libxl_device_nic_dispose) X(libxl_device_nic_to_json)
+    X(libxl_device_nic_list) X(libxl_device_nic_list_free) X(libxl_device_nic_dispose) X(libxl_device_nic_to_json) \
+    X(xencall_open) X(xencall_close)
 
 #define OVM_XENSTORE_FUNCTIONS(X) \
     X(xs_open) X(xs_close) X(xs_read) X(xs_write) X(xs_get_permissions) X(xs_watch) X(xs_unwatch) X(xs_check_watch) X(xs_fileno) \
@@ -111,11 +115,12 @@ static inline bool ovm_load_xenstore(void *_Nonnull library, ovm_xenstore_table 
 #undef OVM_DECLARE
 #undef OVM_LOAD
 
-/* A logger that hands each line, formatted, to `line`. Swift cannot take a va_list. */
+/* A logger that hands each error, formatted, to `line`. Swift cannot take a va_list. */
 typedef struct ovm_logger {
     xentoollog_logger vtable;
     void (*_Nonnull line)(void *_Nullable context, int level, int errnoval, const char *_Nonnull text);
     void *_Nullable context;
+    pid_t process;
 } ovm_logger;
 
 /* The number of the domain in libxl's latest log line of this thread. libxl logs the arguments of a device model before it starts one.
@@ -139,7 +144,8 @@ static inline void ovm_logger_vmessage(
     (void)source;
     if (vsnprintf(text, sizeof text, format, arguments) < 0) return;
     ovm_note_domain(text);
-    self->line(self->context, (int)level, errnoval, text);
+    /* Nobody reads the lines of a forked child, and Swift's runtime has locks that the child may find taken. */
+    if (level >= XTL_ERROR && getpid() == self->process) self->line(self->context, (int)level, errnoval, text);
 }
 
 /* The memory is the caller's. */
@@ -152,10 +158,61 @@ static inline void ovm_logger_init(
     logger->vtable.destroy = ovm_logger_destroy;
     logger->line = line;
     logger->context = context;
+    logger->process = getpid();
 }
 
-/* libxl reaps its own children alone, and keeps the signal handler for as long as the program runs. The hooks must outlast every context. */
-static const libxl_childproc_hooks ovm_childproc_hooks = {.chldowner = libxl_sigchld_owner_libxl_always_selective_reap};
+/* Forks a child in which `take_locks` returns. A lock that another thread held at the fork stays taken in the child for ever. So the child
+ * takes and releases its locks first, and an alarm ends it if it hangs there. It has done nothing yet, and a new child replaces it. A
+ * child that passes has only one thread, so its locks stay free. Returns like fork(); EAGAIN after five children that hung. */
+static inline pid_t ovm_fork_with_free_locks(void (*_Nonnull take_locks)(void *_Nullable), void *_Nullable context) {
+    for (unsigned seconds = 2; seconds <= 32; seconds *= 2) {
+        int ready[2];
+        if (syscall(SYS_pipe2, ready, O_CLOEXEC | O_NONBLOCK) != 0) return -1;
+        pid_t child = fork();
+        if (child == 0) {
+            signal(SIGALRM, SIG_DFL);
+            alarm(seconds);
+            take_locks(context);
+            alarm(0);
+            if (write(ready[1], "", 1) != 1) _exit(127);
+        }
+        char byte;
+        bool hangs = false;
+        int error = errno;
+        /* Children of other threads may have the pipe too, so its end says nothing. */
+        while (child > 0) {
+            siginfo_t end = {0};
+            bool has_ended = waitid(P_PID, child, &end, WEXITED | WNOHANG | WNOWAIT) != 0 || end.si_pid != 0;
+            if (read(ready[0], &byte, 1) == 1) break;
+            if ((hangs = has_ended)) break;
+            poll(&(struct pollfd){.fd = ready[0], .events = POLLIN}, 1, 500);
+        }
+        close(ready[0]);
+        close(ready[1]);
+        errno = error;
+        if (!hangs) return child;
+        waitpid(child, NULL, 0);
+    }
+    errno = EAGAIN;
+    return -1;
+}
+
+static inline void ovm_discard_message(
+    xentoollog_logger *logger, xentoollog_level level, int errnoval, const char *source, const char *format, va_list arguments) {}
+
+/* Takes and releases the global locks of libxentoolcore and libxencall. libxl's children need both, for example to destroy a domain. */
+static inline void ovm_take_xen_locks(void *_Nullable table) {
+    const ovm_libxl_table *libxl = table;
+    xentoollog_logger silent = {.vmessage = ovm_discard_message, .destroy = ovm_logger_destroy};
+    libxl->xencall_close(libxl->xencall_open(&silent, 0));
+}
+
+static inline pid_t ovm_fork_for_libxl(void *_Nullable table) { return ovm_fork_with_free_locks(ovm_take_xen_locks, table); }
+
+/* libxl reaps its own children alone, and keeps the signal handler for as long as the program runs. The hooks must outlast every context.
+ * Their `user` is the ovm_libxl_table. */
+static const libxl_childproc_hooks ovm_childproc_hooks = {
+    .chldowner = libxl_sigchld_owner_libxl_always_selective_reap, .fork_replacement = ovm_fork_for_libxl};
 static inline const libxl_childproc_hooks *_Nonnull ovm_childproc(void) { return &ovm_childproc_hooks; }
 
 /* Macros that Swift does not see. */

@@ -7,6 +7,7 @@ final class CallLog: Sendable {
     private struct Lines {
         var first: String?
         var last: String?
+        var hasTimedOut = false
     }
 
     private let lines = Mutex(Lines())
@@ -18,10 +19,14 @@ final class CallLog: Sendable {
         guard level >= Int32(XTL_ERROR.rawValue) else { return }
         let line = Self.readable(text)
         lines.withLock { lines in
+            // These are libxl's words for a hotplug script, and for a device model. Its error code is the general one.
+            if line.hasSuffix("because of timeout") || line.hasSuffix("startup timed out") { lines.hasTimedOut = true }
             // Before the words of a hotplug script, libxl reports only its exit status.
             if lines.first == nil || line.hasPrefix("script: ") { lines.first = line } else { lines.last = line }
         }
     }
+
+    var hasTimedOut: Bool { lines.withLock(\.hasTimedOut) }
 
     /// The logged errors, or nil if there are none.
     var cause: String? {

@@ -29,13 +29,16 @@ final class XenContext {
             throw XenFailure("initialize libxl", code: code, name: Self.name(of: code, library), log: cause, subject: "The agent")
         }
         handle = context
-        library.libxl.libxl_childproc_setmode(context, ovm_childproc(), nil)
+        library.libxl.libxl_childproc_setmode(context, ovm_childproc(), library.libxlAddress)
     }
 
     deinit {
         _ = library.libxl.libxl_ctx_free(handle)
         logger.deallocate()
     }
+
+    /// Whether libxl has given up waiting for a script or a device model in this call.
+    var hasTimedOut: Bool { log.hasTimedOut }
 
     /// Throws an error unless `code` is 0.
     ///

@@ -22,6 +22,8 @@ package struct XenLibraryNames: Sendable {
 /// module: an incremental build does not notice the change.
 package final class XenLibrary: @unchecked Sendable {
     let libxl: ovm_libxl_table
+    /// The same table, for C. It is never freed.
+    let libxlAddress: UnsafeMutablePointer<ovm_libxl_table>
     let store: ovm_xenstore_table
 
     /// Loads the libraries.
@@ -34,12 +36,12 @@ package final class XenLibrary: @unchecked Sendable {
         let shop = try Self.open(names.store)
         var missing: UnsafePointer<CChar>?
         let table = UnsafeMutablePointer<ovm_libxl_table>.allocate(capacity: 1)
-        defer { table.deallocate() }
         guard ovm_load_libxl(light, table, &missing) else { throw Self.missing(missing, in: names.libxl) }
         let shopTable = UnsafeMutablePointer<ovm_xenstore_table>.allocate(capacity: 1)
         defer { shopTable.deallocate() }
         guard ovm_load_xenstore(shop, shopTable, &missing) else { throw Self.missing(missing, in: names.store) }
         libxl = table.pointee
+        libxlAddress = table
         store = shopTable.pointee
     }
 

@@ -24,6 +24,7 @@ package final class XenHypervisor: HypervisorPort {
     private let performers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The threads that build domains. They open disks on storage that may hang, so no stop or pause waits for them.
     private let builders = CallThreads(most: 16, mostWaiting: 1_024)
+    private let builds = BuildQueue(processors: ProcessorTime.processors, observe: ProcessorTime.observeIdle)
     /// The thread that deletes outdated saved states on all shared storage.
     let cleaners = CallThreads(most: 1, mostWaiting: 1_024)
     /// The threads for memory dumps. A dump takes minutes, and its disk may hang, so nothing else waits for these threads. The same is true
@@ -124,11 +125,13 @@ package final class XenHypervisor: HypervisorPort {
 
     package func perform(_ operation: DomainOperation) async -> DomainOperationResult {
         let what = operation.wordsWithDomain
+        if case .createPaused(let specification) = operation {
+            return await builds.run { await build(operation, on: specification.savedState == nil ? builders : imagers) }
+        }
         let threads =
             switch operation {
             case .dumpCore: dumpers
             case .suspend, .removeSavedState: imagers
-            case .createPaused(let specification): specification.savedState == nil ? builders : imagers
             default: performers
             }
         let result = await run(what, on: threads) { context throws(XenFailure) in try self.outcome(of: operation, context) }
@@ -137,6 +140,17 @@ package final class XenHypervisor: HypervisorPort {
             try self.settleDisks(of: domain)
             return .done
         }
+    }
+
+    private func build(_ operation: DomainOperation, on threads: CallThreads) async -> BuildQueue.Outcome {
+        let hasTimedOut = Mutex(false)
+        let result = await run(operation.wordsWithDomain, on: threads) { context throws(XenFailure) in
+            defer { hasTimedOut.withLock { $0 = context.hasTimedOut } }
+            return try self.outcome(of: operation, context)
+        }
+        let outcome = BuildQueue.Outcome(result: result, hasTimedOut: result != .done && hasTimedOut.withLock { $0 })
+        if outcome.hasTimedOut { log.warning("libxl reached a time limit when it tried to \(operation.words).") }
+        return outcome
     }
 
     /// Carries out an operation. If the pool's report names the failed operation, the agent's own failure gives only its reason.
