@@ -9,11 +9,11 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// `make test` builds only once, for release, so the tests run the code that ships. They need the internal names of the modules for that.
-let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
+/// Compiles a module as a whole in debug builds too. That takes a fifth less time than file by file, and optimised code runs faster.
+let whole: [SwiftSetting] = [.unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))]
 
-/// The tests themselves are never optimised, because that takes much longer than it saves.
-let unoptimised: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// An asynchronous call then runs where its caller runs, which saves changes of the thread. For all modules that work on requests.
+let onCallersThread: [SwiftSetting] = [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]
 
 /// `OVM_STATIC=1` links Swift's libraries into the program, and compiles nothing again. With `--static-swift-stdlib`, the compiler would
 /// not find the module Testing. The exported names would take some megabytes that `strip` cannot remove.
@@ -28,7 +28,7 @@ let staticLibraries: [LinkerSetting] =
 /// Core and the simulator are optimised in debug builds too, because the tests simulate hours of a pool. To debug them, set
 /// `OVM_DEBUG_CORE=1` for the build.
 let fast: [SwiftSetting] =
-    Context.environment["OVM_DEBUG_CORE"] == nil ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
+    Context.environment["OVM_DEBUG_CORE"] == nil ? whole + [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
 /// `OVM_XEN_HEADERS=FOLDER` builds for the Xen of another Debian release. The folder has the `usr/include` of its unpacked libxen-dev.
 /// Only the modules that see Xen's headers get this setting, so only they are compiled again.
@@ -75,7 +75,7 @@ func module(
         path: "Sources/\(layer)/\(name)",
         exclude: ["DESIGN.md"] + exclude,
         resources: resources,
-        swiftSettings: strict + testable + settings
+        swiftSettings: strict + settings
     )
 }
 
@@ -83,7 +83,7 @@ func module(
 func tests(of name: String, alsoImport: [String] = [], exclude: [String] = [], settings: [SwiftSetting] = []) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: dependencies([name] + alsoImport), path: "Tests/\(name)Tests", exclude: exclude,
-        swiftSettings: strict + unoptimised + settings)
+        swiftSettings: strict + whole + settings)
 }
 
 let core: [Target] = [
@@ -177,15 +177,59 @@ let services: [Target] = [
             "NIOPosix", "NIOTLS", "CoreMetrics",
         ]),
     module(
+        "PoolRequests", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "OpenSSLTransport", "PoolMessages", "PoolModel", "PoolStateMachine", "UsageRecords",
+        ],
+        settings: onCallersThread),
+    module(
+        "PoolViews", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "MachineLifecycle", "OpenSSLTransport", "Placement", "PoolMessages", "PoolModel",
+            "PoolRequests", "PoolStateMachine", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
+        "MachineDrafts", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "OpenSSLTransport", "PoolMessages", "PoolModel", "PoolRequests", "PoolStateMachine",
+            "PoolViews", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
+        "Restores", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "Backups", "MachineDrafts", "PoolModel", "PoolRequests", "PoolStateMachine",
+            "PoolViews", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
+        "Adoption", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "Logging", "MachineDrafts", "PoolModel", "PoolRequests", "PoolStateMachine",
+            "PoolViews", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
+        "Imports", layer: "Services",
+        mayImport: ["APIDocuments", "MachineDrafts", "PoolModel", "PoolRequests", "PoolStateMachine", "PoolViews", "VMConfigFile"],
+        settings: onCallersThread),
+    module(
+        "Balancing", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "PoolModel", "PoolRequests", "PoolStateMachine", "PoolViews", "UsageRecords",
+        ],
+        settings: onCallersThread),
+    module(
         "APIServer", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics", "Backups", "NetworkPorts",
+            "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing",
             "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics",
             "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
-        // An asynchronous call then runs where its caller runs, which saves changes of the thread.
-        settings: [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
+        settings: onCallersThread),
     module(
         "APIClient", layer: "Services",
         mayImport: [
@@ -248,7 +292,7 @@ let executables: [Target] = [
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
-            "SystemBasics",
+            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
@@ -307,6 +351,7 @@ let testTargets: [Target] = [
             "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             "CZlib",
             "UsageRecords", "CoreMetrics", "WebPages", "Backups",
+            "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing",
         ]),
     tests(
         of: "APIClient",
@@ -347,8 +392,8 @@ let testTargets: [Target] = [
             "NIOPosix",
             "NIOHTTP1",
         ]),
-        path: "Tests/EndToEndTests", swiftSettings: strict + unoptimised),
-    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + unoptimised),
+        path: "Tests/EndToEndTests", swiftSettings: strict + whole),
+    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + whole),
 ]
 
 let package = Package(

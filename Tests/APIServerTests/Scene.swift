@@ -9,6 +9,8 @@ import Testing
 import WebPages
 
 @testable import APIServer
+@testable import MachineDrafts
+@testable import PoolRequests
 
 /// A pool with the servers alpha and beta, an administrator, a user and a viewer. Its query port needs no network.
 struct Scene {

@@ -1,11 +1,14 @@
 import AgentCore
 package import AgentPorts
 import APIDocuments
+import Balancing
 package import Logging
+package import MachineDrafts
 import NIOConcurrencyHelpers
 import NIOCore
 package import OpenSSLTransport
 package import PoolModel
+import PoolRequests
 package import WebPages
 
 /// The query port without its network: it turns requests into replies. The handlers of the resources share its parts.
@@ -153,7 +156,7 @@ package final class PoolAPI: Sendable {
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)
-        capacity = CapacityDesk(monitoring, clock: clock)
+        capacity = CapacityDesk(history: monitoring.history, members: monitoring.members, clock: clock)
         metrics = APIMetrics(monitoring.factory)
         streams = ConcurrencyLimit(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
     }

@@ -2,6 +2,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// A function that creates a document from the pool's state, as its reader may see it.

@@ -4,7 +4,9 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// A command that was carried out.
 struct Written: Sendable {
@@ -260,31 +262,6 @@ final class PoolWrites: Sendable {
         guard versions.count > 1 else { return first }
         let present = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.version(of: subject) }.document
         return versions.first { $0 == present } ?? first
-    }
-}
-
-extension APIRefusal {
-    /// Creates a problem from a refusal of the state machine. The refusal's type decides the problem's type.
-    init(_ refusal: PoolRefusal) {
-        self.init(Self.kind(of: refusal.type), refusal.message)
-        problem.refusal = refusal.type.rawValue
-    }
-
-    private static func kind(of type: PoolRefusalType) -> ProblemKind {
-        switch type {
-        case .noServerFits: return .noPlacement
-        case .idempotencyKeyReused: return .keyReused
-        case .tokenExpired, .tokenUsed, .tokenSecretWrong: return .tokenRefused
-        default: break
-        }
-        switch type.kind {
-        case .notFound: return .notFound
-        case .conflict: return .conflict
-        case .forbidden: return .forbidden
-        case .invalid: return .badRequest
-        case .tooMany: return .tooMany
-        case .preconditionFailed: return .preconditionFailed
-        }
     }
 }
 

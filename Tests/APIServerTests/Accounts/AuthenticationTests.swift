@@ -6,6 +6,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("Authentication")
 struct AuthenticationTests {

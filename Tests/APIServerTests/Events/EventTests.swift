@@ -5,6 +5,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Collects the output of a stream. A test can wait for a text.
 actor Heard {

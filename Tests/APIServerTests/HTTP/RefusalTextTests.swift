@@ -3,6 +3,7 @@ import PoolModel
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("The texts of refusals")
 struct RefusalTextTests {
@@ -19,7 +20,7 @@ struct RefusalTextTests {
     @Test("a refusal that a browser can get has a remedy without a command")
     func separatesCommands() {
         let console = ConsoleHandlers.withoutConsole("web01", MachineStatus.suspended.rawValue)
-        let refusals = [console, SessionHandlers.wrongPassword, SessionHandlers.locked("anna"), SessionHandlers.expired("anna")]
+        let refusals = [console, SessionHandlers.wrongPassword, APIRefusal.accountLocked("anna"), APIRefusal.accountExpired("anna")]
 
         #expect(refusals.map(\.problem.remedy?.action) == ["vm-resume", "account-password", "account-unlock", "account-set"])
         #expect(console.problem.remedy?.target == "web01")

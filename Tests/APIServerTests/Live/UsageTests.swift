@@ -8,6 +8,7 @@ import Testing
 import UsageRecords
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Another server, whose machines use a quarter of it.
 private struct FakeMembers: MemberReading {

@@ -7,6 +7,7 @@ import Testing
 import VMConfigFile
 
 @testable import APIServer
+@testable import MachineDrafts
 
 @Suite("Requests for virtual machines")
 struct MachineRouteTests {

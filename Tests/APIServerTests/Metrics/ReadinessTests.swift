@@ -3,6 +3,7 @@ import OpenSSLTransport
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("Readiness for load balancers")
 struct ReadinessTests {

@@ -4,6 +4,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import MachineDrafts
 
 @Suite("Networks and cloud-init in the API") struct NetworkRouteTests {
     private let storage: StorageScene

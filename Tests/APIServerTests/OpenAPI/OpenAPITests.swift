@@ -7,6 +7,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolViews
 
 @Suite("The OpenAPI document")
 struct OpenAPITests {

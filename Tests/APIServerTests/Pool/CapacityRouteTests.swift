@@ -5,6 +5,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import Balancing
 
 @Suite("Requests for the room for one failure, and for the balance")
 struct CapacityRouteTests {

@@ -4,6 +4,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 struct StandInPlayer: RehearsalPlayer {
     var failure: RehearsalFailure?

@@ -5,6 +5,8 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
+@testable import Restores
 
 @Suite("A backup is hostile input")
 struct HostileBackupTests {

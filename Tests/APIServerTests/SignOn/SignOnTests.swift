@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// An identity provider that confirms each login with the code `right`.
 private final class FakeSignOn: SignOnPort {

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Server beta, which has a file of 9 MiB.
 private struct OtherServer: MemberReading {

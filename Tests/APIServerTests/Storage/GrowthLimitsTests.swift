@@ -3,6 +3,7 @@ import Testing
 import VMConfigFile
 
 @testable import APIServer
+@testable import MachineDrafts
 
 @Suite("Room to grow for new machines")
 struct GrowthLimitsTests {

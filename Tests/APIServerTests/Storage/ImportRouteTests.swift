@@ -5,6 +5,7 @@ import Testing
 import VMConfigFile
 
 @testable import APIServer
+@testable import MachineDrafts
 
 @Suite("Imports of virtual machines")
 struct ImportRouteTests {

@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Server beta. It records the requests, and answers them with the given statuses. Then it is silent.
 private final class OtherServer: MemberForwarding {

@@ -1,3 +1,4 @@
+import Adoption
 import AgentCore
 import AgentPorts
 import AgentRuntime
@@ -20,6 +21,7 @@ import PoolSetup
 import PoolStateMachine
 import PrometheusMetrics
 import RaftCore
+import Restores
 import ServerDoctor
 import ServerEnvironment
 import SimulatedHost

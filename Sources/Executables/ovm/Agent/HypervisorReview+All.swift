@@ -1,4 +1,5 @@
 import APIServer
+import MachineDrafts
 import ServerEnvironment
 import VMConfigFile
 import XenAdapter

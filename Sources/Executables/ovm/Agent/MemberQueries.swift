@@ -4,6 +4,7 @@ import APIServer
 import FoundationEssentials
 import NIOHTTP1
 import NIOPosix
+import PoolRequests
 import ServerEnvironment
 
 /// Reads from other members with the certificate of this server.

@@ -6,6 +6,7 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 import ServerEnvironment
 import SimulationKit

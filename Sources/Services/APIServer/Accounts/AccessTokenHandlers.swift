@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The tokens of an account. Everybody may manage their own, and administrators those of all accounts.
 struct AccessTokenHandlers: Handlers {

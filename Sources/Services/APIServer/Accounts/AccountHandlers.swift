@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 // The client creates each token and sends only its digest. So a repeated request gets the same answer, and no answer contains a secret.
 
@@ -142,15 +144,6 @@ struct AccountHandlers: Handlers {
     /// - Parameter subject: the thing that lives so long, for the error message.
     static func accountLifetime(_ seconds: Int64, of subject: String = "An account") throws(APIRefusal) -> Int64 {
         try RequestValues.lifetime(seconds, of: subject, within: PoolLimits.accountLifetimeMilliseconds)
-    }
-}
-
-extension PoolView {
-    func account(atPath name: String) throws(APIRefusal) -> Account {
-        guard let account = account(named: name) else {
-            throw .notFound("account", name, among: accounts.values.map(\.name), list: .accounts)
-        }
-        return account
     }
 }
 

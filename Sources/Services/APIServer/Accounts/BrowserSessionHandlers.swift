@@ -3,6 +3,7 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The sessions of the web UI. The token is in a cookie that scripts cannot read, and never in an answer.

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The groups of accounts, and the owners of virtual machines.
 struct GroupHandlers: Handlers {
@@ -70,7 +72,7 @@ struct GroupHandlers: Handlers {
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         let machine = request.parameter("name")
         return try await writes.write(.machine(try References.machine(request), .assign(owner: owner, group: group)), for: request) {
-            state, _ throws(APIRefusal) in api.review.completeDocument(of: try state.machine(atPath: machine), state, for: request)
+            state, _ throws(APIRefusal) in api.review.completeDocument(of: try state.machine(atPath: machine), state, usable: request.usable)
         }
     }
 
@@ -103,15 +105,6 @@ struct GroupHandlers: Handlers {
             quota.disk = disk == 0 ? nil : Mebibytes(disk)
         }
         return quota
-    }
-}
-
-extension PoolView {
-    func group(atPath text: String) throws(APIRefusal) -> AccountGroup {
-        guard let group = GroupName(text).flatMap({ group(named: $0) }) else {
-            throw .notFound("group", text, among: groups.values.map(\.name.text), list: .groups)
-        }
-        return group
     }
 }
 

@@ -2,6 +2,7 @@ import APIDocuments
 import NIOConcurrencyHelpers
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 
 /// Computes the hashes of passwords, one at a time, and never on the agent's event loop.
 ///

@@ -4,7 +4,9 @@ import APIDocuments
 import NIOConcurrencyHelpers
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// Second factors. The caller must have proved the password before any code is compared. So strangers cannot use up the guesses.
 struct SecondFactorHandlers: Handlers {

@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 // A login is a request without a credential. An unknown name and a wrong password get the same answer after the same time. So strangers
 // cannot find out the names of accounts.
@@ -146,7 +148,7 @@ struct SessionHandlers: Handlers {
     private func checkIsActive(_ account: Account, for request: APIRequest) throws(APIRefusal) {
         guard account.isLocked || account.hasExpired(at: clock.now().wall) else { return }
         api.audit.recordRefusedLogin(request, to: account)
-        throw account.isLocked ? Self.locked(account.name) : Self.expired(account.name)
+        throw account.isLocked ? .accountLocked(account.name) : .accountExpired(account.name)
     }
 
     // MARK: Refusals
@@ -164,18 +166,4 @@ struct SessionHandlers: Handlers {
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
         remedy: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
 
-    static func locked(_ name: String) -> APIRefusal {
-        APIRefusal(
-            .unauthenticated, cause: "Account \(name) is locked.",
-            remedy: RemedyDocument(
-                "Ask an administrator to unlock it", command: "account unlock \(name)", action: "account-unlock", target: name))
-    }
-
-    static func expired(_ name: String) -> APIRefusal {
-        APIRefusal(
-            .unauthenticated, cause: "Account \(name) has expired.",
-            remedy: RemedyDocument(
-                "Ask an administrator to extend the account", command: "account set \(name) --expires 90d", action: "account-set",
-                target: name))
-    }
 }

@@ -1,7 +1,9 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import Balancing
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 import Synchronization
 

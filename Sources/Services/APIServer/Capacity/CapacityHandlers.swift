@@ -1,8 +1,10 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import Balancing
 import PoolMessages
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The room for one failure, and the balance of the load.
@@ -112,24 +114,5 @@ extension BalanceDocument {
                     machine: $0.name.text, memoryMiB: $0.memory.count, source: $0.sourceName.text, target: $0.targetName.text,
                     gainPermille: $0.gain)
             }, missing: balance.missing.isEmpty ? nil : balance.missing, restsBecause: state.reasonAgainstBalance?.words)
-    }
-}
-
-extension CapacitySettingsDocument {
-    init(_ settings: CapacitySettings) {
-        self.init(
-            admission: settings.admission.rawValue, isBalanceAutomatic: settings.isBalanceAutomatic,
-            balanceThreshold: settings.balanceThreshold, balanceQuietSeconds: settings.balanceQuietSeconds)
-    }
-
-    func change() throws(APIRefusal) -> CapacityChange {
-        if let admission, Admission(rawValue: admission) == nil { throw .badValue("admission", admission, expected: "`warn` or `refuse`") }
-        if let balanceThreshold { try RequestValues.check(balanceThreshold, "threshold of the balance", CapacitySettings.thresholds) }
-        if let balanceQuietSeconds {
-            try RequestValues.check(balanceQuietSeconds, "quiet time of the balance", CapacitySettings.quietSeconds, unit: "s")
-        }
-        return CapacityChange(
-            admission: admission.flatMap(Admission.init), isBalanceAutomatic: isBalanceAutomatic, balanceThreshold: balanceThreshold,
-            balanceQuietSeconds: balanceQuietSeconds)
     }
 }

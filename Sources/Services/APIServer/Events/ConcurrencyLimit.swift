@@ -2,6 +2,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 
 /// Limits the number of event streams, in total and for each principal, so that they cannot use up all connections.
 ///

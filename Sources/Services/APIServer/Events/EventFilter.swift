@@ -1,6 +1,8 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// A filter for events. An event must match all given conditions.
 struct EventFilter: Sendable {

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The events, as a list or as a stream.
 struct EventHandlers: Handlers {

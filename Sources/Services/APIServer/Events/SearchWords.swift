@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolRequests
 
 /// The words of a text search. A word also matches a part of a longer word, in upper or lower case.
 struct SearchWords: Sendable {

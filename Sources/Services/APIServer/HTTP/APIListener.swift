@@ -1,10 +1,13 @@
 package import AgentPorts
 import APIDocuments
+import Balancing
 package import Logging
+package import MachineDrafts
 import NIOCore
 import NIOPosix
 package import OpenSSLTransport
 package import PoolModel
+import PoolRequests
 package import WebPages
 
 /// The address and the certificates of the query port.
@@ -95,7 +98,7 @@ package struct APIListener: Sendable {
         if let port = listener.localAddress?.port { portKnown.yield(port) }
         await withDiscardingTaskGroup { group in
             group.addTask { await service.audit.keepReporting() }
-            group.addTask { await AutomaticBalance.run(service) }
+            group.addTask { await AutomaticBalance(service.pool, capacity: service.capacity, clock: service.clock).run() }
             for await connection in connections { group.addTask { await connection.keep() } }
             listener.close(promise: nil)
             group.cancelAll()

@@ -1,6 +1,7 @@
 import APIDocuments
 import ConsoleStreams
 import PoolModel
+package import PoolRequests
 
 /// The answer to a request, independent of its connection.
 package struct APIReply: Sendable {

@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolRequests
 
 // Checks of the sender. A browser sends the operator's certificate with each request, even if a page of another origin makes the request.
 extension APIRequest {
@@ -48,5 +49,20 @@ extension APIRefusal {
     fileprivate static func withoutMediaType(_ expected: String) -> APIRefusal {
         APIRefusal(
             .unsupportedMediaType, cause: "The request has a body, but no Content-Type.", remedy: "Send \(words(for: expected)).")
+    }
+}
+
+extension APIRefusal {
+    /// The refusal for a body with another `Content-Type` than the route accepts.
+    static func wrongMediaType(_ mediaType: String, _ expected: String = Route.json) -> APIRefusal {
+        let accepted = expected == Route.json ? "JSON" : expected
+        return APIRefusal(
+            .unsupportedMediaType, cause: "The request's body has the type \(shown(mediaType)), but only \(accepted) is accepted.",
+            remedy: "Send \(words(for: expected)).")
+    }
+
+    /// A body with this type, for an advice.
+    static func words(for mediaType: String) -> String {
+        "\(mediaType == Route.json ? "JSON" : "the bytes of the file"), with Content-Type: \(mediaType)"
     }
 }

@@ -1,6 +1,8 @@
 import APIDocuments
-package import OpenSSLTransport
-package import PoolModel
+import OpenSSLTransport
+import PoolModel
+package import PoolRequests
+import PoolStateMachine
 
 /// A request to the query port, independent of its connection. So tests can call the routes without a network.
 package struct APIRequest: Sendable {
@@ -177,11 +179,7 @@ package struct APIRequest: Sendable {
     }
 }
 
-/// The credential of a request. The pool may not know it.
-package enum ShownCredential: Hashable, Sendable {
-    case nothing
-    /// The digest of a bearer token, as the pool stores it.
-    case bearer(SHA256Digest)
-    /// The identity in the connection's certificate, and the digest of its key. Only the key proves anything.
-    case certificate(CertificateIdentity, key: SHA256Digest)
+extension APIRequest {
+    /// The machines that the caller may use. Only their vm.cfg is shown with its passwords, because these open the machine's screen.
+    var usable: Visibility { reader?.usable ?? .nothing }
 }

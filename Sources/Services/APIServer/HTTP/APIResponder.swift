@@ -4,6 +4,7 @@ import APIDocuments
 import Logging
 import NIOCore
 import PoolModel
+import PoolRequests
 import Synchronization
 
 /// Passes the requests of all connections to the service, and writes its replies. It runs in the task of a request.

@@ -1,5 +1,6 @@
 import APIDocuments
 import Dispatch
+import PoolRequests
 import Synchronization
 
 /// Gives the requests of each account one thread. They wait for the pool or a disk side by side, but compute one after the other.

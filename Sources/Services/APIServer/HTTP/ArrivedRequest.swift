@@ -1,6 +1,7 @@
 import APIDocuments
 import NIOHTTP1
 import OpenSSLTransport
+import PoolRequests
 
 /// A request as its connection has read it so far.
 struct ArrivedRequest: Sendable {

@@ -3,7 +3,9 @@ import AgentCore
 import AgentPorts
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 // The records about requests.
 extension AuditLog {

@@ -2,6 +2,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 
 /// Finds the callers of requests, and keeps them within their limits.
 final class Callers: Sendable {

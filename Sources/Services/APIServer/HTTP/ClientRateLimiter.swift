@@ -4,6 +4,7 @@ import APIDocuments
 import NIOConcurrencyHelpers
 import NIOCore
 import PoolModel
+import PoolRequests
 
 /// The address under which the costs of a client are counted: an IPv4 address, or an IPv6 network of 64 bits. One client may have all
 /// addresses of such a network.
@@ -102,23 +103,5 @@ final class ClientRateLimiter: Sendable {
     /// Counts a file of the web UI as `cost` files. Returns how long to wait if there are too many, otherwise nil.
     func pages(to address: ClientAddress, costing cost: Int, at now: MonotonicInstant) -> Duration? {
         counts.withLockedValue { $0.pages.take(address, cost, at: now) }
-    }
-}
-
-extension Caller {
-    /// The account or server whose requests are counted together.
-    enum Payer: Hashable, Sendable {
-        case account(AccountID)
-        case server(ServerID)
-    }
-
-    /// Whether the caller gets only a share of what all callers use (`Share`).
-    var hasShares: Bool { role < .manager }
-
-    var payer: Payer {
-        switch self {
-        case .operator(_, let account, _, _): .account(account)
-        case .server(let server): .server(server)
-        }
     }
 }

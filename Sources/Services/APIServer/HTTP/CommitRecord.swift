@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolRequests
 import Synchronization
 
 /// Records whether a request has committed a write. All copies of the request share one record.

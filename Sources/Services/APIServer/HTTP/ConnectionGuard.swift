@@ -1,6 +1,7 @@
 import APIDocuments
 import NIOCore
 import OpenSSLTransport
+import PoolRequests
 
 /// Watches one connection between TLS and HTTP. It knows the identity of the client, and enforces the time limits.
 ///

@@ -1,5 +1,6 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 
 /// The connections of clients. Unknown callers can have only some of the seats, so that they cannot lock out known callers.
 ///

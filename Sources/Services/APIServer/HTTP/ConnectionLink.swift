@@ -1,5 +1,6 @@
 import APIDocuments
 import NIOCore
+import PoolRequests
 
 /// The access of a request's task to its connection. Each call changes to the connection's event loop.
 struct ConnectionLink: Sendable {

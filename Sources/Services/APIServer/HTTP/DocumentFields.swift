@@ -1,5 +1,6 @@
 import APIDocuments
 import FoundationEssentials
+import PoolRequests
 
 /// The fields of a document as text. The name of a nested field has dots. With these fields, objects can be compared by exactly the values
 /// that the query port shows.

@@ -2,7 +2,9 @@ import AgentCore
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The value of `If-Match` or `If-None-Match` (RFC 9110 §13.1).
 enum EntityTags: Hashable, Sendable {

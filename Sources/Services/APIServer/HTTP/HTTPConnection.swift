@@ -1,6 +1,7 @@
 import APIDocuments
 import NIOCore
 import NIOHTTP1
+import PoolRequests
 
 /// HTTP/1.1 on one connection. It answers the requests one by one, each in a task.
 ///

@@ -1,5 +1,6 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The requested page of a list: `limit` elements after the element `after`.

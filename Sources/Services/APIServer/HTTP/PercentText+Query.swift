@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolRequests
 
 extension PercentText {
     /// Reads a query such as `a=b&c`. A repeated name is an error, because one of the two values would be ignored.

@@ -1,4 +1,5 @@
 import APIDocuments
+import PoolRequests
 
 /// Reads the JSON of a request. An unknown key is an error, because otherwise a typing error would be ignored.
 enum RequestDocumentReading {

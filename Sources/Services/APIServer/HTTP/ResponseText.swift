@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import PoolRequests
 
 /// The bytes of answers in HTTP/1.1 (RFC 9112). The head and the body share a buffer, so a short answer is one write and one TLS record.
 enum ResponseText {

@@ -1,5 +1,6 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// An endpoint with its handler. It is an object, so that a request can carry it around without copying it.

@@ -1,5 +1,6 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import Synchronization
 
 /// Keeps accounts below the role manager from filling the log. The history and the events have only its newest part.

@@ -1,6 +1,9 @@
 import AgentCore
 import APIDocuments
+import Imports
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 import VMConfigFile
 

@@ -1,6 +1,7 @@
 import APIDocuments
 import PoolModel
 import PoolStateMachine
+import PoolViews
 
 /// The documents of all lists, as one kind of reader sees them.
 ///

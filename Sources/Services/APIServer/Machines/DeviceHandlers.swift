@@ -1,7 +1,9 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 import VMConfigFile
 
@@ -61,7 +63,7 @@ struct DeviceHandlers: Handlers {
         var change: DeviceChange
         var refusal: APIRefusal?
         do throws(APIRefusal) {
-            change = try Self.change(of: machine, kind, edit, isForced: isForced, api.review)
+            change = try DeviceChange.make(of: machine, kind, edit, isForced: isForced, api.review)
             if let settings { change.interfaces[change.interfaces.count - 1].settings = settings }
         } catch {
             // A repeated request may fail here because its first attempt has already made the change. So a void change is sent with the
@@ -79,55 +81,10 @@ struct DeviceHandlers: Handlers {
             throw error
         }
         let read = try await writes.lookAfter(written, about: request.subject) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
+            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, usable: request.usable)
         }
         guard case .task(let task) = written.result else { return Reply(read.document, read) }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])
-    }
-
-    /// Creates the change for an edit of the machine's current text.
-    static func change(
-        of machine: VirtualMachine?, _ kind: DeviceChangeKind, _ edit: DeviceEdit, isForced: Bool, _ review: HypervisorReview
-    ) throws(APIRefusal) -> DeviceChange {
-        guard let machine else {
-            throw APIRefusal(
-                .notFound, cause: "There is no such virtual machine.",
-                remedy: ListHint.machines.remedy { "List the virtual machines with \($0)." })
-        }
-        let edited: EditedConfiguration
-        let hostSettings: [HostSetting]
-        do throws(DeviceEditRefusal) {
-            let former = try parse(machine.configuration)
-            edited = try former.edited(by: edit, addresses: machine.requirements.interfaces.map(\.address))
-            // A device that the machine gives back was allowed before.
-            let keys = edited.settings.hostSettings(ofDevice: edited.device)
-            hostSettings = kind.needsRoom ? review.hostSettings(of: try parse(edited.text), addedTo: former, byKeys: keys) : []
-        } catch {
-            throw APIRefusal(error)
-        }
-        var requirements = try MachineReading.requirements(edited.settings)
-        // A change of one device leaves the other interfaces where they are, whatever their `vlan` would select now.
-        for (index, interface) in requirements.interfaces.enumerated() where interface.vlan != nil {
-            let address =
-                interface.address ?? (kind == .attachInterface ? nil : machine.requirements.interfaces.dropFirst(index).first?.address)
-            guard let known = machine.requirements.interfaces.first(where: { $0.address == address }) else { continue }
-            (requirements.interfaces[index].bridge, requirements.interfaces[index].vlan) = (known.bridge, nil)
-        }
-        return DeviceChange(
-            DeviceOperation(kind, device: edited.device, element: edited.element, isForced: isForced),
-            basis: PoolState.digest(ofConfiguration: machine.configuration), configuration: edited.text,
-            interfaces: requirements.interfaces, disks: requirements.disks, hostSettings: hostSettings)
-    }
-
-    private static func parse(_ text: String) throws(DeviceEditRefusal) -> DomainConfiguration {
-        do throws(DomainConfigurationError) {
-            return try DomainConfigurationText.parse(text, file: "vm.cfg")
-        } catch {
-            throw DeviceEditRefusal(
-                kind: .malformed,
-                cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                remedy: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`.")
-        }
     }
 
     /// Creates a change that is never applied.
@@ -135,17 +92,5 @@ struct DeviceHandlers: Handlers {
         DeviceChange(
             DeviceOperation(kind, device: "none", element: ""),
             basis: ~PoolState.digest(ofConfiguration: machine?.configuration ?? ""), configuration: "", interfaces: [], disks: [])
-    }
-}
-
-extension APIRefusal {
-    init(_ refusal: DeviceEditRefusal) {
-        let kind: ProblemKind =
-            switch refusal.kind {
-            case .malformed: .badConfiguration
-            case .taken: .conflict
-            case .absent: .notFound
-            }
-        self.init(kind, cause: refusal.cause, remedy: refusal.remedy)
     }
 }

@@ -1,8 +1,11 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The explanations of placements.
 struct ExplanationHandlers: Handlers {

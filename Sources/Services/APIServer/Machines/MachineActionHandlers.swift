@@ -2,6 +2,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The operations on a virtual machine, and its lock.
@@ -59,7 +60,7 @@ struct MachineActionHandlers: Handlers {
 
     func resetMachineStatus(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
         try await writes.write(.machine(try References.machine(request), .resetStatus), for: request) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
+            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, usable: request.usable)
         }
     }
 
@@ -71,7 +72,7 @@ struct MachineActionHandlers: Handlers {
 
     private func changeLock(_ request: APIRequest, isOn: Bool) async throws(APIRefusal) -> Reply<MachineDocument> {
         try await writes.write(.machine(try References.machine(request), .lock(isOn: isOn)), for: request) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
+            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, usable: request.usable)
         }
     }
 

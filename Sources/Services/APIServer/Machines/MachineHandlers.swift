@@ -1,8 +1,11 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// Lists, creates, changes and deletes virtual machines.
@@ -28,7 +31,7 @@ struct MachineHandlers: Handlers {
 
     func showMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
         try await reads.answer(request) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
+            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, usable: request.usable)
         }
     }
 
@@ -80,7 +83,7 @@ struct MachineHandlers: Handlers {
                 + state.sharingWarnings(for: read.configuration, of: machine)
             let warnings = read.configuration.adding(found).warnings
             return MachineCreatedDocument(
-                machine: api.review.completeDocument(of: machine, state, for: request, known: read.configuration),
+                machine: api.review.completeDocument(of: machine, state, usable: request.usable, known: read.configuration),
                 warnings: warnings.map { ConfigurationWarningDocument($0) },
                 task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
         }
@@ -107,7 +110,7 @@ struct MachineHandlers: Handlers {
         let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
         let present = name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: present), state, for: request, known: configuration?.read)
+            api.review.completeDocument(of: try state.machine(atPath: present), state, usable: request.usable, known: configuration?.read)
         }
         guard case .task(let task) = written.result else { return Reply(read.document, read) }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])

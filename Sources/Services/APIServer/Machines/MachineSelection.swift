@@ -1,6 +1,8 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// The filter of a list of virtual machines: a name pattern, a tag, a status, a server and an address. All given conditions must match.

@@ -1,7 +1,9 @@
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The tags of a virtual machine.
 struct TagHandlers: Handlers {

@@ -3,6 +3,7 @@ package import CoreMetrics
 package import NetworkPorts
 import NIOConcurrencyHelpers
 import PoolModel
+package import PoolRequests
 package import UsageRecords
 
 /// The sources of metrics for `/metrics`.

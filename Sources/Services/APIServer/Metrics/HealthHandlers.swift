@@ -2,6 +2,7 @@ import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
+import PoolRequests
 import PoolStateMachine
 
 /// The checks for load balancers and supervisors.

@@ -3,6 +3,7 @@ import APIDocuments
 import Placement
 import PoolModel
 import PoolStateMachine
+import PoolViews
 
 /// The metrics of the pool's state. Servers that have applied the same log show the same values.
 enum PoolMetrics {

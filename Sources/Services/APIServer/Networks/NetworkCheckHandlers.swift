@@ -2,9 +2,12 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import FoundationEssentials
+import MachineDrafts
 import NetworkPorts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// Finds out whether the frames of a network travel between all servers. Nothing of that is in the log.
 struct NetworkCheckHandlers: Handlers {

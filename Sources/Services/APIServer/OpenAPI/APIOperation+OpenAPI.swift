@@ -1,5 +1,6 @@
 import APIDocuments
 import ConsoleStreams
+import PoolRequests
 
 // The operation of the OpenAPI document that follows from the declaration of an endpoint.
 extension APIOperation {

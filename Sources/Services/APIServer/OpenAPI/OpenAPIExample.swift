@@ -1,4 +1,5 @@
 import APIDocuments
+import MachineDrafts
 
 /// The examples of the OpenAPI document. They are composed from one example for each property.
 enum OpenAPIExample {

@@ -1,9 +1,12 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import Placement
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The examples of problems in the OpenAPI document. The service's own code creates them. Only the refusals of the state machine are copied
 /// here, and a test compares them with real ones.

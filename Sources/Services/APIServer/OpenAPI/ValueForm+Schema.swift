@@ -1,8 +1,12 @@
+import Adoption
 import APIDocuments
+import Imports
+import MachineDrafts
 import MachineLifecycle
 import Placement
 import PoolModel
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 extension ValueForm {

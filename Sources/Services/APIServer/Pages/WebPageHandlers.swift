@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import PoolRequests
 import WebPages
 
 /// The files of the web UI. They are the same for everybody, so they need no credential.

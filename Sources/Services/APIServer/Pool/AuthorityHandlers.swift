@@ -1,6 +1,7 @@
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The pool's certificate authority.

@@ -3,7 +3,9 @@ import APIDocuments
 import AgentPorts
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The requests about the organisation's certificate for the query port.
 struct CertificateHandlers: Handlers {
@@ -31,13 +33,6 @@ struct CertificateHandlers: Handlers {
 
     private static let view: View<WebCertificateDocument> = { state, _ throws(APIRefusal) in
         WebCertificateDocument(names: state.webCertificate?.names ?? [], expiresAt: state.webCertificate.map { APITime($0.expiresAt) })
-    }
-
-    /// The warning for the status of the pool. Nil if the certificate is valid for long enough, or if there is none.
-    static func warning(in state: PoolView, at now: PoolTime) -> String? {
-        guard let certificate = state.webCertificate, certificate.isNearEnd(at: now) else { return nil }
-        let end = CertificateTime(secondsSinceEpoch: certificate.expiresAt.milliseconds / 1_000)
-        return "The \(certificate) is valid only until \(end). Set a new one: `ovm pool certificate set CHAIN KEY`."
     }
 
     private static func read(_ wanted: SetCertificateRequest, at now: PoolTime) throws(APIRefusal) -> WebCertificate {

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The former states of the pool, and their differences.
 struct HistoryHandlers: Handlers {

@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 // A join is the only write without an account: the token's secret replaces the credential. An HMAC with the secret as key protects the
 // signing request. This proves that the owner of the secret made the server's key. The log then binds the token to this key. The joining

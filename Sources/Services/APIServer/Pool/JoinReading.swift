@@ -1,6 +1,8 @@
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
+import PoolViews
 
 /// A join request whose values are valid and whose signing request is verified.
 struct JoinReading: Sendable {

@@ -1,6 +1,8 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 // Repositories, volumes and templates.
 extension PoolDiff {

@@ -1,8 +1,11 @@
+import MachineDrafts
 import PoolMessages
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The kind of change of an object between the two ends of a span.
 enum ObjectChange: String, CaseIterable {

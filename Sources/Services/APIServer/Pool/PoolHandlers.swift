@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The pool as a whole, its settings, and the description of its API.
 struct PoolHandlers: Handlers {

@@ -1,6 +1,8 @@
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The sections of the pool's state, in the order of its pages. The raw values are part of the cursor.
 enum PoolStateSection: String, CaseIterable, Comparable {

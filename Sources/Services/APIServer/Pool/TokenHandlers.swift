@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The join tokens.
 struct TokenHandlers: Handlers {

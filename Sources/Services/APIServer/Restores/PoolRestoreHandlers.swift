@@ -3,7 +3,10 @@ import AgentPorts
 import APIDocuments
 import Backups
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
+import Restores
 
 /// Fills a pool from the backups of a lost one. It stores no progress: the pool's own objects show what is done.
 struct PoolRestoreHandlers: Handlers {

@@ -2,9 +2,13 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import Backups
+import MachineDrafts
 import PoolMessages
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
+import Restores
 
 /// Restores machines, attaches backups, and tests them.
 struct RestoreHandlers: Handlers {

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// Evacuations and rolling reboots, and their forecasts.
 struct MaintenanceHandlers: Handlers {

@@ -3,6 +3,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The account of a person whom the identity provider has identified.

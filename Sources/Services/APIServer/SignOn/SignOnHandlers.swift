@@ -3,6 +3,7 @@ import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 // Logins with the identity provider of the organisation. A browser is sent there and comes back with a code. The command line shows an

@@ -1,8 +1,11 @@
 import APIDocuments
 import AgentCore
 import AgentPorts
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// The snapshots of virtual machines.

@@ -1,8 +1,11 @@
+import Adoption
 import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// Takes over the content of a repository. The server that sees the repository reads it. The files stay where they are.
 struct AdoptionHandlers: Handlers {

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// One request for the file of an export. If this server does not see the repository, it fetches the file from another server, piece by
 /// piece. A browser could not follow a redirect, because its session belongs to one address.

@@ -1,8 +1,11 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// Exports of virtual machines. Their files are volumes, so `VolumeHandlers` lists and deletes them.

@@ -1,7 +1,10 @@
 import AgentCore
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// New virtual machines without a vm.cfg: the server that gets the request writes it.
@@ -176,42 +179,9 @@ extension NewDisk {
     fileprivate var size: Mebibytes? { if case .new(let size) = self { size } else { nil } }
 }
 
-extension InterfaceConfiguration {
-    init(bridge: String) {
-        self.init()
-        self.bridge = bridge
-    }
-}
-
-extension DomainSettings {
-    /// A machine with emulated hardware and a display. Every system can be installed there. It boots from the CD as long as its disk is
-    /// empty.
-    ///
-    /// - Parameter bridge: the bridge of its interface. Nil if it has none.
-    static func hardware(named name: String, bridge: String?) -> DomainSettings {
-        var settings = DomainSettings(name: name)
-        settings.domainType = .hardwareVirtualized
-        settings.boot = "cd"
-        settings.interfaces = bridge.map { [InterfaceConfiguration(bridge: $0)] } ?? []
-        settings.others = [
-            ConfigurationSetting(key: "vnc", value: .number(1)), ConfigurationSetting(key: "serial", value: .text("pty")),
-            // Without a tablet, the pointer of a VNC viewer is in another place than that of the guest.
-            ConfigurationSetting(key: "usbdevice", value: .text("tablet")),
-        ]
-        return settings
-    }
-}
-
 extension PoolView {
-    /// The bridge that most servers have; the first one by name if there are several. Nil if no server has reported one.
-    var commonBridge: String? {
-        var counts: [String: Int] = [:]
-        for bridge in activeServers.flatMap({ $0.facts?.bridges ?? [] }) { counts[bridge.name, default: 0] += 1 }
-        return counts.filter { !isNetworkOnly($0.key) }.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
-    }
-
     /// The task that makes the new disks of a machine. Nil if they are complete.
-    func taskMakingDisks(of machine: VirtualMachine) -> TaskID? {
+    fileprivate func taskMakingDisks(of machine: VirtualMachine) -> TaskID? {
         volumes(of: machine).lazy.compactMap { volume in if case .making(let task) = volume.state { task } else { nil } }.first
     }
 }

@@ -1,5 +1,6 @@
 package import APIDocuments
 import PoolModel
+import PoolRequests
 
 /// Sends requests to the query ports of other members, with the token of a client.
 package protocol MemberForwarding: Sendable {

@@ -1,7 +1,9 @@
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The pool's state says what a volume should be. These facts say what it is: files can disappear, and uploads can stop.
 struct PresentVolumeStatus: Handlers {

@@ -2,7 +2,9 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The routes about the files and the bin of a repository. Only a server that sees the repository can read them, and all others name it.
 struct RepositoryFileHandlers: Handlers {

@@ -2,8 +2,11 @@ import AgentPorts
 import AgentCore
 
 import APIDocuments
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The repositories.
 struct RepositoryHandlers: Handlers {

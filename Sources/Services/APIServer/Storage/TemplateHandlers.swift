@@ -1,8 +1,12 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import Imports
+import MachineDrafts
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// The templates.

@@ -3,6 +3,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// Uploads with tus 1.0. The server that works on the job receives the bytes, and all others name it. For a browser they

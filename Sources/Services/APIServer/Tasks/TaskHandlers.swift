@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import MachineLifecycle
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The tasks.
 struct TaskHandlers: Handlers {

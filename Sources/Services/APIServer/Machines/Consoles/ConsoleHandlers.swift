@@ -3,6 +3,7 @@ import AgentPorts
 import APIDocuments
 import ConsoleStreams
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// The text console, the display and the console log of a virtual machine.

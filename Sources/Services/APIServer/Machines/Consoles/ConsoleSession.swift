@@ -4,6 +4,7 @@ import APIDocuments
 import ConsoleStreams
 import NIOCore
 import PoolModel
+import PoolRequests
 import PoolStateMachine
 
 /// An open console of a client of this server.

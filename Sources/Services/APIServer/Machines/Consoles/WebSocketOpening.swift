@@ -1,5 +1,6 @@
 import APIDocuments
 import ConsoleStreams
+import PoolRequests
 
 /// A valid request for a WebSocket (RFC 6455 §4.2.1). The request is checked before anything is opened.
 struct WebSocketOpening: Hashable, Sendable {

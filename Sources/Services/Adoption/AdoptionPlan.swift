@@ -1,0 +1,239 @@
+package import AgentPorts
+package import APIDocuments
+package import MachineDrafts
+package import PoolModel
+package import PoolRequests
+package import PoolStateMachine
+import PoolViews
+package import VMConfigFile
+
+/// The kind of an object in a repository, as the query port shows it.
+package enum AdoptedKindWord: String, CaseIterable {
+    case machine = "vm"
+    case template, iso, disk, file
+}
+
+/// The result of the adoption for such an object.
+package enum AdoptionStatusWord: String, CaseIterable {
+    case new, adopted, present
+    case leftOut = "left-out"
+}
+
+/// The content of a repository of a pool or of Oracle VM, with the command that adopts each new object.
+package struct AdoptionPlan: Sendable {
+    /// The new object of a step. Its files stay where they are.
+    package enum Request: Sendable {
+        case volume(OracleRepository.Volume, VolumeKind)
+        case prepared(PoolCommand)
+        case described(DescribedObject)
+        /// A volume of the pool, whose file has another note or another size.
+        case file(of: VolumeID)
+    }
+
+    package struct Step: Sendable {
+        package var document: AdoptedObjectDocument
+        /// Nil if there is nothing to do.
+        package var wish: Request?
+    }
+
+    /// The findings of the server that sees the repository.
+    package struct Content {
+        package let survey: RepositorySurvey
+        package var descriptions: [String: String] = [:]
+        /// This repository, and then the others that can have disks of its machines.
+        package var oracle: [OracleSurvey] = []
+
+        package init(survey: RepositorySurvey, descriptions: [String: String] = [:], oracle: [OracleSurvey] = []) {
+            self.survey = survey
+            self.descriptions = descriptions
+            self.oracle = oracle
+        }
+    }
+
+    package private(set) var steps: [Step] = []
+    private let repository: Repository
+    private let group: GroupReference?
+    private let commands: OracleCommands
+    private var networks = AdoptedNetworks()
+
+    package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
+        commands = OracleCommands(repository: repository.id, group: group, review: review)
+        self.repository = repository
+        self.group = group
+    }
+
+    /// Adds one file, whoever has made it.
+    package mutating func add(_ path: String, _ survey: RepositorySurvey, _ state: PoolView) {
+        guard let file = survey.files.first(where: { $0.file == path || repository.place.path(of: $0.file) == path }) else {
+            return leaveOut(path, "The repository has no such regular file. `ovm storage check \(repository.name) --all` lists its files.")
+        }
+        if let format = file.format {
+            return leaveOut(
+                path, "The file has the format \(format.rawValue), but the pool's disks are raw. Convert it with `ovm disk import`.")
+        }
+        guard !leaveOutIfBlocked(file, state) else { return }
+        if let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)) {
+            return add(volume.kind == .iso ? .iso : .disk, file.file, volume.name.text, .file(of: volume.id))
+        }
+        let isImage = file.file.lowercased().hasSuffix(".iso")
+        var present = OracleRepository.Present(of: repository, state)
+        add(present.volume(.init(path: file.file, bytes: file.bytes)), isImage ? .iso : .disk, isImage ? .iso : .disk)
+    }
+
+    /// Adds everything that a pool or Oracle VM has made.
+    package mutating func add(_ content: Content, _ mappings: [NetworkMappingRequest], _ state: PoolView) throws(APIRefusal) {
+        let survey = content.survey
+        for file in survey.files where file.label != nil { leaveOutIfBlocked(file, state) }
+        // A description is newer than the vm.cfg that Oracle VM has left.
+        var present = OracleRepository.Present(of: repository, state)
+        for object in DescribedObject.all(in: repository, survey.files, content.descriptions, for: group, state, &present) {
+            add(object.word, object.source, object.name, .described(object))
+            steps[steps.count - 1].document.notes += object.notes
+        }
+        let described = steps.count
+        let stores = content.oracle.map { $0.store(with: $0.repository.id == repository.id ? present : .init(of: $0.repository, state)) }
+        let found = OracleRepository(
+            files: content.oracle.first?.files ?? [], configurations: content.oracle.first?.texts ?? [:],
+            location: repository.place.location, identity: repository.place.identity.description, present: present, stores: stores)
+        networks = try AdoptedNetworks(mappings, for: found.machines + found.templates, state)
+        for image in found.images { add(image, .iso, .iso) }
+        for disk in found.sharedDisks {
+            let home = state.repositories.first { $0.name.text == disk.repository }
+            add(.disk, home?.place.path(of: disk.file.path) ?? disk.file.path, disk.name, disk.isPresent ? nil : .volume(disk, .disk))
+        }
+        for template in found.templates { add(template, .template, state) }
+        for machine in found.machines {
+            add(machine, .machine, state)
+            // The pool may have lost a disk of a machine that it has, for example because its file was missing for a while.
+            if machine.isPresent { for disk in machine.disks where !disk.isPresent { add(disk, .disk, .disk) } }
+        }
+        let new = Set(steps[..<described].map { [$0.document.kind, $0.document.name] })
+        steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
+        explain(found.problems)
+        for file in survey.unusable where OracleRepository.contains(file.path) {
+            leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
+        }
+        if survey.isCut {
+            let advice = "Move some files to another repository, then try again."
+            leaveOut("/", "The repository has too many files, so ovm did not examine all of them. \(advice)")
+        }
+    }
+
+    /// Leaves out a file if somebody has tried to make a volume with its path.
+    @discardableResult
+    private mutating func leaveOutIfBlocked(_ file: StoredFile, _ state: PoolView) -> Bool {
+        guard let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)), !volume.wasReady, volume.state.job == nil
+        else { return false }
+        let machine = volume.madeWith.flatMap { state.machine($0) }
+        let command =
+            machine.map { "vm rm \($0.name) --disks" } ?? state.template(having: volume).map { "template rm \($0.name)" }
+            ?? "disk rm \(volume.name)"
+        leaveOut(
+            file.file,
+            "The failed \(volume.nounAndName) has the path of \(file.file). Run `ovm \(command)`, which keeps the file. Then adopt again.")
+        return true
+    }
+
+    private static func explanation(of fault: UnusableFile.Fault) -> String {
+        switch fault {
+        case .link:
+            "It is a symbolic link. If the link points to a file in another repository, adopt that repository instead."
+        case .special: "It is not a regular file."
+        case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
+        case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."
+        case .repository: "This folder is a repository of its own."
+        case .deepFolder: "This folder is nested too deeply."
+        }
+    }
+
+    private mutating func add(_ volume: OracleRepository.Volume, _ kind: VolumeKind, _ word: AdoptedKindWord) {
+        add(word, volume.file.path, volume.name, volume.isPresent ? nil : .volume(volume, kind))
+    }
+
+    private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ state: PoolView) {
+        guard !machine.isPresent else { return add(word, machine.folder, machine.name, nil) }
+        var machine = machine
+        networks.connect(&machine)
+        guard machine.obstacles.isEmpty else { return leaveOut(word, machine.folder, machine.name, machine.obstacles) }
+        do throws(APIRefusal) {
+            let (command, notes) = word == .template ? try commands.template(machine, state) : try commands.machine(machine, state)
+            add(word, machine.folder, machine.name, .prepared(command))
+            steps[steps.count - 1].document.notes = machine.notes + notes
+        } catch {
+            leaveOut(word, machine.folder, machine.name, ["\(machine.name): \(error.problem.whole)"])
+        }
+    }
+
+    private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Request?) {
+        let status: AdoptionStatusWord = wish == nil ? .present : .new
+        steps.append(
+            Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status.rawValue), wish: wish))
+    }
+
+    private mutating func leaveOut(_ path: String, _ cause: String) { leaveOut(.file, path, nil, [cause]) }
+
+    private mutating func leaveOut(_ kind: AdoptedKindWord, _ source: String, _ name: String?, _ causes: [String]) {
+        let status = AdoptionStatusWord.leftOut.rawValue
+        steps.append(Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status, notes: causes), wish: nil))
+    }
+
+    /// Adds each problem to the object that it is about. A problem without an object is the reason why a file is left out.
+    private mutating func explain(_ problems: [OracleRepository.Problem]) {
+        let places = Dictionary(steps.indices.map { (steps[$0].document.source, $0) }) { first, _ in first }
+        for problem in problems {
+            let folder = problem.path.split(separator: "/").prefix(2).joined(separator: "/")
+            if let place = places[problem.path] ?? places[folder] {
+                steps[place].document.notes.append(problem.message)
+            } else {
+                let isMachine = problem.path.hasPrefix("VirtualMachines/") && problem.path == "\(folder)/vm.cfg"
+                leaveOut(isMachine ? .machine : .file, problem.path, nil, [problem.message])
+            }
+        }
+    }
+
+    // MARK: Carrying out
+
+    package var document: AdoptionDocument {
+        let remaining = steps.count { $0.document.status == AdoptionStatusWord.new.rawValue }
+        return AdoptionDocument(objects: steps.map(\.document), remaining: remaining, bridges: networks.documents)
+    }
+
+    /// - Parameter task: the task that checks the files. Nil if the object has none.
+    package mutating func adopted(_ step: Int, by task: TaskID?) {
+        steps[step].document.status = AdoptionStatusWord.adopted.rawValue
+        steps[step].document.task = task?.number
+    }
+
+    package mutating func refused(_ step: Int, because cause: String) {
+        steps[step].document.status = AdoptionStatusWord.leftOut.rawValue
+        steps[step].document.notes.append("\(steps[step].document.name ?? steps[step].document.source): \(cause)")
+    }
+
+    /// Returns the command for a new object.
+    package func command(for wish: Request) throws(APIRefusal) -> PoolCommand {
+        switch wish {
+        case .described(let object): return try object.command(commands.review)
+        case .file(let volume): return .volume(.numbered(volume), .adoptFile)
+        case .volume(let volume, let kind): return .createVolume(try commands.definition(of: volume, kind))
+        case .prepared(let command): return command
+        }
+    }
+}
+
+extension OracleRepository.Present {
+    fileprivate init(of repository: Repository, _ state: PoolView) {
+        self.init()
+        for volume in state.volumes(of: repository.id) { volumes[volume.file] = volume.name.text }
+        for template in state.templates {
+            templateNames.insert(template.name.text)
+            for disk in template.volumes.compactMap({ state.volume($0) }) where disk.repository == repository.id {
+                templates[disk.file] = template.name.text
+            }
+        }
+        for machine in state.machines {
+            machines[machine.uuid.description] = machine.name.text
+            machineNames.insert(machine.name.text)
+        }
+        volumeNames = Set(state.volumes.map(\.name.text))
+    }
+}

@@ -1,0 +1,187 @@
+import APIDocuments
+import AgentPorts
+import FoundationEssentials
+import MachineDrafts
+import PoolModel
+import PoolRequests
+import PoolStateMachine
+import PoolViews
+import VMConfigFile
+
+/// A machine, template or volume that a pool has left in a repository, and that this pool does not have.
+package struct DescribedObject: Sendable {
+    private enum Content: Sendable {
+        case volume(VolumeDefinition)
+        case machine(UniqueIdentifier, NewGuest?, notes: [String])
+        case template
+    }
+
+    package let word: AdoptedKindWord
+    package let source: String
+    package let name: String
+    private let content: Content
+    private let description: Description
+    private let place: RepositoryPlace
+    /// The repositories in which its other disks may be.
+    private let repositories: [Repository]
+    private let group: GroupReference?
+    /// The new volumes that were made with it.
+    private let volumes: [VolumeDefinition]
+
+    /// Finds the objects: single volumes first, because machines use them. A file counts only if a pool has written its note.
+    ///
+    /// - Parameters:
+    ///   - group: the group of an object whose own group does not exist in this pool.
+    ///   - present: gets the new objects.
+    package static func all(
+        in repository: Repository, _ files: [StoredFile], _ texts: [String: String], for group: GroupReference?, _ state: PoolView,
+        _ present: inout OracleRepository.Present
+    ) -> [DescribedObject] {
+        func ownGroup(_ description: Description) -> GroupReference? {
+            description.values[.group].flatMap(GroupName.init).flatMap(state.group(named:)).map { .numbered($0.id) } ?? group
+        }
+        let repositories = state.repositories
+        var children: [String: [VolumeDefinition]] = [:]
+        var parentsOfKnown: Set<String> = []
+        for file in files {
+            guard let label = file.label else { continue }
+            let description = Description(text: texts[Description.name(of: .volume, file: file.file)] ?? "")
+            let parent = description.values[.parent] ?? ""
+            guard present.volumes[file.file] == nil else {
+                parentsOfKnown.insert(parent)
+                continue
+            }
+            let name = OracleRepository.Present.take(description.values[.name] ?? label.name.text, from: &present.volumeNames)
+            present.volumes[file.file] = name
+            // Snapshots are not described, so their parts come back as disks. The disks from a rollback have such a note too.
+            var volume = VolumeDefinition(
+                name: VolumeName(name) ?? label.name, kind: label.kind == .snapshot ? .disk : label.kind,
+                repository: .numbered(repository.id),
+                origin: .adopted(file: file.file),
+                group: ownGroup(description))
+            (volume.isPrivate, volume.isFirstBoot) = (description.values[.approved] != "true", description.values[.firstBoot] == "true")
+            children[parent, default: []].append(volume)
+        }
+        var parents: [DescribedObject] = []
+        var texts = texts
+        for key in children.keys where texts[key] == nil { texts[key] = texts[Description.replaced + key] }
+        for (key, text) in texts.sorted(by: { $0.key > $1.key }) where key.hasPrefix("machine-") || key.hasPrefix("template-") {
+            let description = Description(text: text)
+            let (content, word, name): (Content, AdoptedKindWord, String)
+            if let uuid = description.values[.uuid].flatMap({ UniqueIdentifier($0) }) {
+                guard present.machines[uuid.description] == nil else { continue }
+                name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.machineNames)
+                (content, word) = (machine(uuid, in: description, named: name, for: ownGroup(description), state), .machine)
+                present.machines[uuid.description] = name
+            } else {
+                guard let disks = children[key], !parentsOfKnown.contains(key) else { continue }
+                (content, word) = (.template, .template)
+                name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.templateNames)
+                for disk in disks { present.templates[disk.file] = name }
+            }
+            let own = children[key] ?? []
+            children[key] = Array(own.dropFirst(PoolLimits.volumesPerCommand))
+            parents.append(
+                DescribedObject(
+                    word: word, source: key, name: name, content: content, description: description, place: repository.place,
+                    repositories: repositories, group: ownGroup(description), volumes: Array(own.prefix(PoolLimits.volumesPerCommand))))
+        }
+        let singles = children.values.joined().sorted { $0.name < $1.name }.map { volume in
+            DescribedObject(
+                word: volume.kind == .iso ? .iso : .disk, source: volume.file, name: volume.name.text, content: .volume(volume),
+                description: Description([:]), place: repository.place, repositories: repositories, group: volume.group, volumes: [])
+        }
+        return singles + parents
+    }
+
+    /// Reads the network settings of a machine.
+    private static func machine(
+        _ uuid: UniqueIdentifier, in description: Description, named name: String, for group: GroupReference?, _ state: PoolView
+    ) -> Content {
+        let json = description.values[.guest]
+        do {
+            let read = try MachineReading(description.configuration, named: name)
+            let saved = try json.map { try APIJSON.decode(SavedGuest.self, from: Data($0.utf8)) }
+            let guest = try NewGuest(saved, for: read.name, isCopy: false, state)
+            var definition = MachineDefinition(
+                name: read.name, uuid: uuid, configuration: "", requirements: read.requirements, preferredServers: [], group: group)
+            try guest.complete(&definition)
+            // Only an administrator can adopt a machine with its MAC addresses.
+            let root = Principal.root(state.activeServers.first?.id ?? ServerID(1))
+            return .machine(uuid, guest, notes: guest.notes(restoring: definition, by: root, state))
+        } catch {
+            let note = "The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."
+            return .machine(uuid, nil, notes: json == nil ? [] : [note])
+        }
+    }
+
+    /// The differences between the machine and its description, in sentences.
+    package var notes: [String] { if case .machine(_, _, let notes) = content { notes } else { [] } }
+
+    package func command(_ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
+        switch content {
+        case .volume(let volume):
+            guard volume.kind == .templateDisk else { return .createVolume(volume) }
+            // Its template is lost.
+            return .createVolume(
+                VolumeDefinition(name: volume.name, kind: .disk, repository: volume.repository, origin: volume.origin, group: group))
+        case .machine(let uuid, let guest, _):
+            let text = try configuration()
+            let read = try MachineReading(text, named: name)
+            // The next run adopts a volume that the vm.cfg does not have any more.
+            let paths = Set(read.requirements.diskPaths.map(StoragePath.normalized))
+            var definition = MachineDefinition(
+                name: read.name, uuid: uuid, configuration: text, requirements: read.requirements, preferredServers: [],
+                configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
+                volumes: volumes.filter { paths.contains(place.path(of: $0.file)) })
+            try guest?.complete(&definition)
+            return .createMachine(definition)
+        case .template:
+            let text = try configuration()
+            let read = try MachineReading(text, named: name)
+            var disks: [VolumeDefinition] = []
+            for path in read.requirements.diskPaths { disks.append(try disk(at: path, number: disks.count + 1)) }
+            return .createTemplate(
+                TemplateDefinition(
+                    name: read.name, description: description.values[.summary] ?? "", configuration: text, requirements: read.requirements,
+                    volumes: disks, group: group, hostSettings: review.hostSettings(of: read.configuration)))
+        }
+    }
+
+    /// A template needs all its disks at once, also those in other repositories.
+    private func disk(at path: String, number: Int) throws(APIRefusal) -> VolumeDefinition {
+        if let own = volumes.first(where: { place.path(of: $0.file) == path }) { return own }
+        guard let other = repositories.first(where: { $0.place != place && path.hasPrefix($0.place.path(of: "")) }) else {
+            throw APIRefusal(
+                .conflict, cause: "The disk \(APIRefusal.shown(path)) of template \"\(name)\" is missing.",
+                remedy: "Restore the file, or add its repository with `ovm storage add`. Then adopt the repository again.")
+        }
+        var disk = VolumeDefinition(
+            name: try VolumeReading.name("\(name)-template\(number)"), kind: .templateDisk, repository: .numbered(other.id),
+            origin: .adopted(file: String(path.dropFirst(other.place.path(of: "").count))), group: group)
+        disk.isPrivate = description.values[.approved] != "true"
+        return disk
+    }
+
+    /// The vm.cfg, with the present paths if its repositories are mounted somewhere else now.
+    private func configuration() throws(APIRefusal) -> String {
+        let places = (description.values[.places] ?? "").split(separator: "\t").compactMap {
+            line -> (former: String, now: RepositoryPlace)? in
+            let words = line.split(separator: " ", maxSplits: 1)
+            return repositories.first { words.count == 2 && $0.place.identity.description == words[0] }.map { (String(words[1]), $0.place) }
+        }.sorted { $0.former.count > $1.former.count }
+        guard places.contains(where: { $0.former != $0.now.path(of: "") }) else { return description.configuration }
+        var settings = try MachineReading.parse(description.configuration).settings
+        for index in settings.disks.indices {
+            guard let path = settings.disks[index].hostPath.map(StoragePath.normalized),
+                let home = places.first(where: { path.hasPrefix($0.former) })
+            else { continue }
+            settings.disks[index].target = home.now.path(of: String(path.dropFirst(home.former.count)))
+        }
+        return settings.canonicalText()
+    }
+}
+
+extension VolumeDefinition {
+    fileprivate var file: String { if case .adopted(let file) = origin { file } else { "" } }
+}

@@ -1,0 +1,96 @@
+import AgentCore
+package import AgentPorts
+package import Logging
+package import PoolModel
+import PoolRequests
+import PoolStateMachine
+
+/// Keeps the descriptions of machines, templates and volumes in the repositories, so that a new pool can adopt them.
+///
+/// Of the reachable servers that see a repository, the one with the lowest number writes. It deletes only descriptions whose objects it has
+/// seen in the pool's state. So a pool that has not adopted a repository yet, or whose log is older than the storage, loses nothing.
+package struct DescriptionKeeper: Sendable {
+    private struct Shelf {
+        /// The descriptions that the pool had at the last write.
+        var kept: Set<String> = []
+        /// The content of the repository, and the time at which it was read. Nil if it is unknown.
+        var stored: (texts: [String: String], read: ContinuousClock.Instant)?
+        var retry: ContinuousClock.Instant?
+    }
+
+    private static let pause = Duration.milliseconds(500)
+    /// The time after which the repository is read again, because somebody may have restored it from a backup.
+    private static let review = Duration.seconds(600)
+
+    private let server: ServerID
+    private let pool: PoolAccess
+    private let volumes: any VolumePort
+    private let log: Logger
+
+    package init(on server: ServerID, pool: any PoolGateway, archive: any PoolArchive, volumes: any VolumePort, log: Logger) {
+        self.server = server
+        self.pool = PoolAccess(pool, archive)
+        self.volumes = volumes
+        self.log = log
+    }
+
+    /// Follows the pool's state until the task is cancelled.
+    package func run() async {
+        var shelves: [RepositoryID: Shelf] = [:]
+        var writer = DescriptionWriter()
+        var (seen, pause) = (LogIndex.zero, Self.pause)
+        while true {
+            do { try await Task.sleep(for: pause) } catch { return }
+            pause = Self.pause
+            await pool.appliedIndexes().change(from: seen, within: .seconds(30))
+            let look = await pool.read(.stale, seenBy: .everything) { state, _ in (state.appliedIndex, !ownRepositories(in: state).isEmpty)
+            }
+            guard case .value(let (index, isWriting), _) = look else { continue }
+            seen = index
+            // A server that is cut off must not write what it knew before.
+            guard isWriting, case .value(let state, _) = await pool.read(.linearizable, seenBy: .everything, { state, _ in state }) else {
+                for id in shelves.keys { shelves[id]?.stored = nil }
+                continue
+            }
+            let (began, own) = (ContinuousClock.now, ownRepositories(in: state))
+            let wanted = writer.descriptions(for: own, in: state)
+            // A large pool must not keep a processor busy with this.
+            pause += (.now - began) * 20
+            shelves = shelves.filter { state.repository($0.key) != nil }
+            for id in shelves.keys where wanted[id] == nil { shelves[id]?.stored = nil }
+            for repository in own { await write(wanted[repository.id] ?? [:], to: repository, &shelves[repository.id, default: Shelf()]) }
+        }
+    }
+
+    private func ownRepositories(in state: PoolView) -> [Repository] {
+        state.repositories.filter { repository in
+            repository.job == nil && state.servers(seeing: repository).first { $0.isSessionOpen && $0.isReachable }?.id == server
+        }
+    }
+
+    private func write(_ wanted: [String: String], to repository: Repository, _ shelf: inout Shelf) async {
+        guard shelf.retry ?? .now <= .now else { return }
+        do throws(VolumeError) {
+            if shelf.stored.map({ $0.read + Self.review < .now }) ?? true {
+                shelf.stored = (try await volumes.descriptions(in: repository.place), .now)
+            }
+            var changes: [String: String?] = wanted.filter { shelf.stored?.texts[$0.key] != $0.value }
+            for name in shelf.kept where wanted[name] == nil { changes.updateValue(nil, forKey: name) }
+            for case (let name, let text?) in changes where name.hasPrefix("machine-") && !shelf.kept.contains(name) {
+                guard let former = shelf.stored?.texts[name],
+                    Description(text: former).values[.pool] != Description(text: text).values[.pool]
+                else { continue }
+                changes[Description.replaced + name] = former
+            }
+            shelf.kept.formUnion(wanted.keys)
+            if !changes.isEmpty { try await volumes.store(changes, in: repository.place) }
+            for (name, text) in changes { shelf.stored?.texts[name] = text }
+            (shelf.kept, shelf.retry) = (Set(wanted.keys), nil)
+        } catch {
+            if shelf.retry == nil, !Task.isCancelled {
+                log.warning("The descriptions of the machines in repository \"\(repository.name)\" are out of date. \(error.message)")
+            }
+            (shelf.stored, shelf.retry) = (nil, .now + .seconds(20))
+        }
+    }
+}

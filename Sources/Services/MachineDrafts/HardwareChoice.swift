@@ -1,0 +1,44 @@
+import APIDocuments
+package import PoolModel
+package import PoolRequests
+package import VMConfigFile
+
+/// The firmware and the operating system that a request chooses. Nil leaves a value as it is.
+package struct HardwareChoice: Sendable {
+    package let firmware: Firmware?
+    package let system: GuestSystem?
+
+    package init(firmware: String?, os: String?) throws(APIRefusal) {
+        self.firmware = try Self.word(firmware, of: "firmware")
+        system = try Self.word(os, of: "os")
+    }
+
+    /// - Throws: a refusal if the choice needs emulated hardware, and the machine has none.
+    package func apply(to settings: inout DomainSettings) throws(APIRefusal) {
+        guard settings.domainType == .hardwareVirtualized || firmware == nil && system != .windows else {
+            let missing = firmware == nil ? "cannot run Windows" : "has no firmware"
+            throw APIRefusal(
+                .conflict, cause: "A virtual machine of the type \(settings.domainType.rawValue) \(missing).",
+                remedy: "Omit this choice, or use the type hvm.")
+        }
+        if let firmware { settings.use(firmware) }
+        if let system { settings.use(system) }
+    }
+
+    /// Returns a vm.cfg with this choice. Its comments stay.
+    package func applied(to text: String) throws(APIRefusal) -> String {
+        guard firmware != nil || system != nil else { return text }
+        let configuration = try MachineReading.parse(text)
+        var settings = configuration.settings
+        try apply(to: &settings)
+        return try ConfigurationEdit.edited { () throws(DomainConfigurationError) in try configuration.text(with: settings) }
+    }
+
+    private static func word<Word: RawRepresentable<String> & CaseIterable>(_ text: String?, of field: String) throws(APIRefusal) -> Word? {
+        guard let text else { return nil }
+        guard let word = Word(rawValue: text) else {
+            throw .badField(field, text, expected: "one of \(Word.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        return word
+    }
+}

@@ -1,0 +1,125 @@
+package import APIDocuments
+package import PoolModel
+package import PoolRequests
+
+/// Reads the addresses, rules and settings in requests. The pool checks whether they fit its state.
+package enum NetworkValues {
+    package static func name(_ text: String, _ what: String = "network name") throws(APIRefusal) -> NetworkName {
+        guard let name = NetworkName(text) else {
+            throw .badValue(what, text, expected: "1 to 15 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+        }
+        return name
+    }
+
+    private static func list<Value>(_ texts: [String]?, _ what: String, most: Int, expected: String, _ read: (String) -> Value?)
+        throws(APIRefusal) -> [Value]
+    {
+        guard let texts else { return [] }
+        guard texts.count <= most else {
+            throw APIRefusal(
+                .badRequest, cause: "The request has \(texts.count) values for the \(what), but the limit is \(most).",
+                remedy: most == 2 ? "Give at most one for IPv4 and one for IPv6." : "Give fewer values.")
+        }
+        return try texts.map { (text) throws(APIRefusal) in
+            guard let value = read(text) else { throw .badValue(what, text, expected: expected) }
+            return value
+        }
+    }
+
+    private static func addresses(_ texts: [String]?, _ what: String, most: Int) throws(APIRefusal) -> [IPAddress] {
+        try list(texts, what, most: most, expected: "an IP address such as 10.0.0.1 or fd00::1") { IPAddress($0) }
+    }
+
+    private static func shared(_ texts: [String]?) throws(APIRefusal) -> [IPAddress] {
+        try addresses(texts, "shared address", most: NetworkLimits.sharedAddresses)
+    }
+
+    package static func rules(_ texts: [String]?) throws(APIRefusal) -> [FirewallRule] {
+        let expected = "a rule such as tcp:443, udp:5000-5010 or tcp:22:10.0.0.0/8. The subnet must be written with its first address"
+        return try list(texts, "firewall rule", most: NetworkLimits.firewallRules, expected: expected) { FirewallRule($0) }
+    }
+
+    /// A wrong key is not shown, because it could be a private one.
+    package static func keys(_ texts: [String]?) throws(APIRefusal) -> [String] {
+        if let fault = CloudInit.fault(ofKeys: texts ?? []) { throw APIRefusal(PoolRefusal(.invalidValue, fault)) }
+        return texts ?? []
+    }
+
+    private static func fixed(_ texts: [String]?, gateways: [String]?) throws(APIRefusal) -> [StaticAddress] {
+        var fixed = try list(texts, "IP address", most: 2, expected: "an address such as 10.0.0.7 or 10.0.0.7/24") { StaticAddress($0) }
+        for gateway in try addresses(gateways, "gateway", most: 2) {
+            guard let index = fixed.firstIndex(where: { $0.address.version == gateway.version && $0.gateway == nil }) else {
+                throw APIRefusal(
+                    .badRequest,
+                    cause: "The gateway \(gateway) needs an IPv\(gateway.version.rawValue) address of its own in the same request.",
+                    remedy: "Add the address of the interface, or omit the gateway.")
+            }
+            fixed[index].gateway = gateway
+        }
+        return fixed
+    }
+
+    package static func settings(_ wanted: InterfaceSettingsRequest) throws(APIRefusal) -> InterfaceSettings {
+        InterfaceSettings(
+            addresses: try fixed(wanted.addresses, gateways: wanted.gateways),
+            sharedAddresses: ListChange(added: try shared(wanted.sharedAddresses)).applied(to: []), isTrusted: wanted.trusted ?? false)
+    }
+
+    package static func change(_ wanted: ChangeInterfaceRequest, of address: UInt64) throws(APIRefusal) -> InterfaceChange {
+        var change = InterfaceChange(of: address)
+        let addresses = try fixed(wanted.addresses, gateways: wanted.gateways)
+        (change.addresses, change.isTrusted) = (wanted.addresses == nil ? nil : addresses, wanted.trusted)
+        change.sharedAddresses = try Self.change(adding: try shared(wanted.addSharedAddresses), try shared(wanted.removeSharedAddresses))
+        return change
+    }
+
+    package static func change<Element>(adding added: [Element], _ removed: [Element], clears: Bool? = nil) throws(APIRefusal)
+        -> ListChange<Element>
+    {
+        guard !added.contains(where: removed.contains) else {
+            throw APIRefusal(.badRequest, cause: "The request adds and removes the same value.", remedy: "Do only one of the two.")
+        }
+        return ListChange(clears: clears ?? false, added: added, removed: removed)
+    }
+
+    package static func change(_ wanted: ChangeFirewallRequest) throws(APIRefusal) -> ListChange<FirewallRule> {
+        try change(adding: try rules(wanted.add), try rules(wanted.remove), clears: wanted.clear)
+    }
+
+    package static func change(_ wanted: NetworkSettingsRequest) throws(APIRefusal) -> NetworkChange {
+        var change = NetworkChange()
+        if let mtu = wanted.mtu { try RequestValues.check(mtu, "MTU", NetworkLimits.mtus) }
+        (change.mtu, change.isForEveryone) = (wanted.mtu, wanted.everyone)
+        change.groups = try Self.change(
+            adding: try References.groups(wanted.addGroups ?? []), try References.groups(wanted.removeGroups ?? []))
+        if wanted.ranges != nil {
+            let expected = "a whole subnet such as 10.9.0.0/24, or a part of one such as 10.0.20.50-250/24"
+            change.ranges = try list(wanted.ranges, "range", most: 2, expected: expected) { AddressRange($0) }
+        }
+        if wanted.gateways != nil { change.gateways = try addresses(wanted.gateways, "gateway", most: 2) }
+        if wanted.nameServers != nil { change.nameServers = try addresses(wanted.nameServers, "name server", most: PoolLimits.nameServers) }
+        change.firewall = try Self.change(wanted.firewall ?? ChangeFirewallRequest())
+        return change
+    }
+
+    package static func change(_ wanted: CloudInitRequest) throws(APIRefusal) -> CloudInitChange {
+        var change = CloudInitChange()
+        (change.hostName, change.user) = (wanted.hostName, wanted.user)
+        if wanted.keys != nil { change.keys = try keys(wanted.keys) }
+        if wanted.nameServers != nil { change.nameServers = try addresses(wanted.nameServers, "name server", most: PoolLimits.nameServers) }
+        change.userData = wanted.userData.map { Array($0.utf8) }
+        if let fault = CloudInit(hostName: "guest").changed(by: change).fault { throw APIRefusal(PoolRefusal(.invalidValue, fault)) }
+        let beginning = (wanted.userData ?? "").drop(while: \.isWhitespace).prefix(32).lowercased()
+        guard wanted.userData?.isEmpty != false || formats.contains(where: beginning.hasPrefix) else {
+            throw APIRefusal(
+                .badRequest, cause: "cloud-init would ignore the user data, because its first line names no format.",
+                remedy: "Begin it with the line #cloud-config, or with #!/bin/sh for a script.")
+        }
+        return change
+    }
+
+    /// The beginnings by which cloud-init knows the format of user data.
+    private static let formats = [
+        "#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja", "content-type:", "mime-version:",
+    ]
+}

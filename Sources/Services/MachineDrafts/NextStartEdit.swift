@@ -1,0 +1,101 @@
+package import APIDocuments
+package import PoolModel
+package import PoolRequests
+import PoolStateMachine
+import VMConfigFile
+
+/// Divides a change of a machine into the part that takes effect now, and the part that is saved for its next start.
+package struct NextStartEdit {
+    /// The request without the values that are saved.
+    package let now: ChangeMachineRequest
+    /// Nil leaves the saved change as it is.
+    package let later: NextStartRequest?
+
+    package init(_ wanted: ChangeMachineRequest, of machine: VirtualMachine, _ review: HypervisorReview) throws(APIRefusal) {
+        let isDiscarded = wanted.discardNextStart == true
+        var resized = machine
+        if wanted.atNextStart != true {
+            resized.nextStart = machine.nextStart(afterResizeTo: wanted.memoryMiB.map { Mebibytes($0) }, wanted.virtualCPUs)
+        }
+        let saved = isDiscarded ? nil : resized.afterNextStart
+        var isSaving = wanted.atNextStart == true
+        if case .off = machine.phase, saved == nil { isSaving = false }
+        guard isSaving || saved != nil && wanted.changesConfiguration else {
+            (now, later) = (wanted, isDiscarded ? .discard : nil)
+            return
+        }
+        guard isSaving || wanted.configuration == nil else { throw APIRefusal(.conflict, Message.savedChangeExists(vm: machine.name)) }
+        let basis = PoolState.digest(ofConfigurationOf: machine)
+        guard wanted.configurationVersion.map({ UInt64($0, radix: 16) == basis }) ?? true else {
+            throw APIRefusal(PoolRefusal(.changedMeanwhile, .configurationChangedMeanwhile(vm: machine.name)))
+        }
+
+        // The saved vm.cfg gets the whole request, so that the next start undoes nothing.
+        var future = saved ?? machine
+        (future.phase, future.nextStart) = (.off(.stopped), nil)
+        let (change, read) = try ConfigurationEdit.change(Self.completed(wanted, for: future), of: future, review)
+        let present = try ConfigurationEdit.presentSettings(of: machine)
+        var settings = read.settings
+        settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
+        var devices = present
+        if let system = settings.system, system != present.system { devices.use(system) }
+        guard settings.disks == devices.disks, settings.interfaces == devices.interfaces else {
+            throw APIRefusal(.conflict, Message.changeCannotBeSaved(vm: machine.name))
+        }
+        guard !settings.buildsSameDomain(as: present) else {
+            // Nothing needs a new domain any more.
+            (now, later) = (wanted, machine.nextStart == nil ? nil : .discard)
+            return
+        }
+        now = isSaving ? Self.withoutSavedValues(wanted) : wanted
+        later = .save(
+            ConfigurationChange(
+                basis: basis, configuration: change.configuration, requirements: change.requirements, keepsDomain: false,
+                hostSettings: change.hostSettings))
+    }
+
+    /// Adds the limits that follow from a new size.
+    private static func completed(_ wanted: ChangeMachineRequest, for future: VirtualMachine) -> ChangeMachineRequest {
+        var (complete, needs) = (wanted, future.requirements)
+        needs.resize(memory: wanted.memoryMiB.map { Mebibytes($0) }, virtualCPUs: wanted.virtualCPUs, followsDown: true)
+        complete.configurationVersion = nil
+        if wanted.memoryMiB != nil { complete.maximumMemoryMiB = wanted.maximumMemoryMiB ?? needs.maximumMemory.count }
+        if wanted.virtualCPUs != nil { complete.maximumVirtualCPUs = wanted.maximumVirtualCPUs ?? needs.maximumVirtualCPUs }
+        return complete
+    }
+
+    private static func withoutSavedValues(_ wanted: ChangeMachineRequest) -> ChangeMachineRequest {
+        var rest = wanted
+        rest.memoryMiB = nil
+        rest.virtualCPUs = nil
+        rest.maximumMemoryMiB = nil
+        rest.maximumVirtualCPUs = nil
+        rest.bootOrder = nil
+        rest.display = nil
+        rest.firmware = nil
+        rest.os = nil
+        rest.configuration = nil
+        rest.configurationVersion = nil
+        return rest
+    }
+}
+
+extension NextStartDocument {
+    /// Nil if the machine has no saved change, or if this agent cannot read it.
+    init?(_ machine: VirtualMachine) {
+        guard let later = machine.afterNextStart else { return nil }
+        do throws(DomainConfigurationError) {
+            let read = try DomainConfigurationText.parse(later.configuration, file: "vm.cfg")
+            let needs = later.requirements
+            self.init(
+                memoryMiB: needs.memory.count, virtualCPUs: needs.virtualCPUs, maximumMemoryMiB: needs.maximumMemory.count,
+                maximumVirtualCPUs: needs.maximumVirtualCPUs, asksForDisplay: read.settings.asksForDisplay,
+                configuration: try read.setting(read.edits(for: KeptValues(later, hasUUID: false))))
+            bootOrder = read.settings.boot
+            firmware = read.settings.firmware?.rawValue
+            os = read.settings.system?.rawValue
+        } catch {
+            return nil
+        }
+    }
+}

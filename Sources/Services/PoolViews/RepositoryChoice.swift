@@ -1,0 +1,34 @@
+import APIDocuments
+package import PoolModel
+package import PoolRequests
+import PoolStateMachine
+
+extension PoolView {
+    /// Chooses the repository for a new volume if the request names none. It is on shared storage if possible, because the virtual machine
+    /// can then run on several servers. Of these, it has the most free space.
+    ///
+    /// If the volume fits nowhere, this returns the roomiest one, and the state machine refuses the volume with the figures.
+    package func repository(for size: Mebibytes) throws(APIRefusal) -> Repository {
+        let candidates = repositories.filter { $0.job == nil }.compactMap { repository in
+            space(of: repository).map { (repository: repository, space: $0, isShared: servers(seeing: repository).count > 1) }
+        }.sorted { left, right in
+            guard left.isShared == right.isShared else { return left.isShared }
+            guard left.space.available == right.space.available else { return left.space.available > right.space.available }
+            return left.repository.name < right.repository.name
+        }
+        let roomiest = candidates.max { $0.space.available < $1.space.available }
+        guard
+            let chosen = candidates.first(where: { $0.space.available >= size && $0.space.unallocated >= size })
+                ?? candidates.first(where: { $0.space.available > .zero && $0.space.unallocated >= size }) ?? roomiest
+        else {
+            throw repositories.isEmpty
+                ? APIRefusal(
+                    .conflict, cause: "The pool has no storage yet.",
+                    remedy: RemedyDocument("Add a folder that all servers can access", command: "storage add /OVS", action: "storage-add"))
+                : APIRefusal(
+                    .conflict, cause: "No repository is ready.",
+                    remedy: RemedyDocument("Check the status of the repositories", command: "storage ls", action: "storage-ls"))
+        }
+        return chosen.repository
+    }
+}

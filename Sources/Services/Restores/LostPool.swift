@@ -1,0 +1,251 @@
+import AgentPorts
+package import APIDocuments
+package import Backups
+package import MachineDrafts
+package import PoolModel
+package import PoolRequests
+package import PoolStateMachine
+import VMConfigFile
+
+/// An object of a lost pool. Later cases need earlier ones.
+package enum LostObject: Sendable {
+    case group(SavedPool.Group)
+    case account(SavedPool.Account)
+    case network(CreateNetworkRequest)
+    case iso(SavedPool.File, RestoreSource)
+    case template(SavedPool.Template, RestoreSource)
+    case machine(RestoreSource)
+    /// A machine that is not restored, with the reason.
+    case absentMachine(name: String, reason: String)
+    case rule(SavedPool.Rule)
+    case plan(SavedPool.Plan)
+
+    /// Lists the objects. The same backups always give the same order.
+    ///
+    /// - Parameters:
+    ///   - pool: the description of the lost pool, with its backup. Nil if the target has none.
+    ///   - backups: all backups of the target.
+    ///   - own: the identifier of the pool that is filled.
+    package static func all(of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?) -> [LostObject] {
+        let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
+        // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
+        func rank(_ one: RestoreSource) -> (Int, Int64) {
+            (one.pool == pool?.source.backup.subject.identifier ? 1 : 0, one.backup.sequence)
+        }
+        let machines = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .machine }, by: \.backup.subject.identifier)
+            .values.compactMap { $0.max { rank($0) < rank($1) } }
+            .sorted { ($0.backup.subject.name, $1.backup.time, $0.backup.id) < ($1.backup.subject.name, $0.backup.time, $1.backup.id) }
+        guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map { .machine($0) } }
+        var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
+        objects += (saved.networks ?? []).map(LostObject.network)
+        objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
+        for machine in machines {
+            let (subject, isOfPool) = (machine.backup.subject, machine.pool == source.backup.subject.identifier)
+            if listed.contains(subject.identifier.description) || isOfPool && machine.backup.time > source.backup.time {
+                objects.append(.machine(machine))
+            } else if isOfPool {
+                let reason = "The lost pool had deleted this machine. To get it back, run `ovm backup restore \(machine.shortName)`."
+                objects.append(.absentMachine(name: subject.name, reason: reason))
+            }
+        }
+        let stored = Set(machines.map(\.backup.subject.identifier.description))
+        objects += saved.machines.filter { !stored.contains($0.uuid) }.map {
+            .absentMachine(name: $0.name, reason: "The target has no backup of this machine.")
+        }
+        return objects + saved.rules.map(LostObject.rule) + saved.plans.map(LostObject.plan)
+    }
+
+    /// The object as one that a dry run would restore.
+    package var document: RestoredObjectDocument {
+        let (kind, name) =
+            switch self {
+            case .group(let group): ("group", group.name)
+            case .account(let account): ("account", account.name)
+            case .network(let network): ("network", network.name)
+            case .iso(let file, _): ("iso", file.name)
+            case .template(let template, _): ("template", template.name)
+            case .machine(let source): ("vm", source.backup.subject.name)
+            case .absentMachine(let name, _): ("vm", name)
+            case .rule(let rule): ("rule", rule.name)
+            case .plan(let plan): ("plan", plan.name)
+            }
+        var document = RestoredObjectDocument(kind: kind, name: String(name.prefix(100)), status: "new")
+        if case .machine(let source) = self { document.savedAt = APITime(milliseconds: source.backup.time.milliseconds) }
+        return document
+    }
+
+    /// An object that this pool has already.
+    package struct Present {
+        package var volumes: [Volume] = []
+        /// The commands that delete it with its volumes.
+        package var deletion: [PoolCommand] = []
+
+        package var task: TaskID? { volumes.lazy.compactMap(\.state.job).first }
+        /// Whether an earlier run could not read its disks.
+        package var hasFailed: Bool { task == nil && volumes.contains { !$0.wasReady } }
+    }
+
+    package func present(in state: PoolView) -> Present? {
+        switch self {
+        case .group(let group): return GroupName(group.name).flatMap(state.group(named:)).map { _ in Present() }
+        case .account(let account): return state.account(named: account.name).map { _ in Present() }
+        case .network(let network): return state.network(network.name).map { _ in Present() }
+        case .rule(let rule): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
+        case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
+        case .absentMachine: return nil
+        case .iso(let file, _):
+            guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }
+            return Present(volumes: [iso], deletion: [.volume(.numbered(iso.id), .delete)])
+        case .template(let template, _):
+            guard let found = TemplateName(template.name).flatMap(state.template(named:)) else { return nil }
+            return Present(volumes: found.volumes.compactMap { state.volume($0) }, deletion: [.template(.numbered(found.id), .delete)])
+        case .machine(let source):
+            guard let machine = source.namesake(in: state) else { return nil }
+            // Only a machine that has never run has nothing to lose.
+            guard machine.epoch == .none else { return Present() }
+            return Present(
+                volumes: state.volumes(of: machine).filter { $0.madeWith == machine.id || $0.kind == .disk },
+                deletion: [.lockMachine(machine.id, isOn: false), .deleteMachine(machine.id, withDisks: true)])
+        }
+    }
+}
+
+/// Makes the commands for the objects of a lost pool. They pass the same checks as those of any administrator.
+package struct LostObjectReading {
+    /// The differences between the result and the original, in sentences.
+    package private(set) var notes: [String] = []
+    package let state: PoolView
+    private let repository: String?
+    /// In a dry run, the pool lacks the objects before this one.
+    private let isTrial: Bool
+
+    package init(_ state: PoolView, _ wanted: RestorePoolRequest) {
+        self.state = state
+        repository = wanted.repository
+        isTrial = wanted.dryRun == true
+    }
+
+    private func valid<Value>(_ value: Value?, _ noun: String) throws(APIRefusal) -> Value {
+        guard let value else {
+            throw APIRefusal(.conflict, cause: "The backup has an invalid \(noun) for this object.", remedy: "Create the object by hand.")
+        }
+        return value
+    }
+
+    private func group(_ name: String?) -> GroupReference? { name.flatMap(GroupName.init).map { .named($0) } }
+
+    private func selectors(_ texts: [String]) throws(APIRefusal) -> [TagSelector] {
+        try texts.map { (text) throws(APIRefusal) in try valid(TagSelector(text), "tag") }
+    }
+
+    package func command(_ group: SavedPool.Group) throws(APIRefusal) -> PoolCommand {
+        func size(_ count: Int?) -> Mebibytes? { count.map { Mebibytes(min(max(0, $0), 1 << 40)) } }
+        let quota = GroupQuota(memory: size(group.memoryMiB), virtualCPUs: group.virtualCPUs.map { max(0, $0) }, disk: size(group.diskMiB))
+        return .createGroup(GroupDefinition(name: try valid(GroupName(group.name), "name"), quota: quota))
+    }
+
+    /// Nil for an account that has expired.
+    package mutating func command(_ account: SavedPool.Account, at now: PoolTime) throws(APIRefusal) -> PoolCommand? {
+        let lifetime = account.expiresAt.map { max($0, now.milliseconds) - now.milliseconds }
+        guard lifetime != 0 else {
+            notes.append("The account has expired.")
+            return nil
+        }
+        let password = try account.password.map { (saved) throws(APIRefusal) in
+            let (cost, size) = (saved.costLog2, saved.blockSize)
+            return try valid(
+                PasswordRecord(salt: saved.salt, hash: saved.hash, costLog2: cost, blockSize: size, parallelism: saved.parallelism),
+                "password")
+        }
+        let identity = account.issuer.flatMap { issuer in account.subject.map { ExternalIdentity(issuer: issuer, subject: $0) } }
+        if password == nil, identity == nil {
+            notes.append("The account has no credential, because a backup has no tokens. `ovm account token create` makes one.")
+        }
+        let definition = AccountDefinition(
+            name: try valid(NameRule.accepts(account.name, longest: 64) ? account.name : nil, "name"),
+            role: try valid(OperatorRole(word: account.role), "role"), seesWholePool: account.seesWholePool, password: password,
+            groups: try References.groups(account.groups), externalIdentity: identity, lifetimeMilliseconds: lifetime)
+        var details: [AccountRequest] = account.isLocked ? [.setLocked(true)] : []
+        if let saved = account.secondFactor {
+            let codes = saved.recoveryCodes.compactMap { SHA256Digest(bytes: $0) }
+            let factor = SecondFactor(secret: saved.secret, recoveryCodes: codes, usedSteps: [])
+            details.append(.secondFactor(.set(try valid(factor, "second factor"))))
+        }
+        if let keys = account.keys, !keys.isEmpty {
+            details.append(.changeKeys(ListChange(clears: true, added: try NetworkValues.keys(keys))))
+        }
+        return .restore(.create(.createAccount(definition), then: details.map { .account(.named(account.name), $0) }))
+    }
+
+    private mutating func lacks(_ files: [SavedPool.File], in source: RestoreSource) -> Bool {
+        guard let file = files.first(where: { !source.has($0.image) }) else { return false }
+        notes.append("The backup lacks \(APIRefusal.shown(file.name)), because the server that made the backup could not read it.")
+        return true
+    }
+
+    /// Nil if the backup lacks the file.
+    package mutating func command(_ file: SavedPool.File, from source: RestoreSource) throws(APIRefusal) -> PoolCommand? {
+        guard !lacks([file], in: source) else { return nil }
+        var volumes = try RestoredVolumes(from: source, repository: repository, state)
+        _ = try volumes.add(
+            file.image, .iso, named: try valid(VolumeName(file.name), "name").text, after: file.name, formerRepository: file.repository,
+            group: group(file.group), isApproved: file.isApproved)
+        let volume = volumes.definitions[0]
+        guard volume.name.text == file.name || isTrial else {
+            throw APIRefusal(.conflict, cause: "A disk of this pool has the name of the ISO file.", remedy: "Rename that disk.")
+        }
+        return .createVolume(volume)
+    }
+
+    package mutating func command(_ template: SavedPool.Template, from source: RestoreSource, _ review: HypervisorReview) throws(APIRefusal)
+        -> PoolCommand?
+    {
+        guard !lacks(template.disks, in: source) else { return nil }
+        var (volumes, settings) = (
+            try RestoredVolumes(from: source, repository: repository, state), try MachineReading.parse(template.configuration).settings
+        )
+        for index in settings.disks.indices where !settings.disks[index].target.isEmpty {
+            let path = settings.disks[index].hostPath.map(StoragePath.normalized)
+            let file = try valid(template.disks.first { $0.path == path }, "disk")
+            settings.disks[index].target = try volumes.add(
+                file.image, .templateDisk, named: file.name, after: template.name, formerRepository: file.repository,
+                group: group(template.group), isApproved: file.isApproved)
+        }
+        let text = settings.canonicalText()
+        let read = try MachineReading(text, named: template.name)
+        return .createTemplate(
+            TemplateDefinition(
+                name: read.name, description: template.description, configuration: text, requirements: read.requirements,
+                volumes: volumes.definitions, group: group(template.group), hostSettings: review.hostSettings(of: read.configuration)))
+    }
+
+    /// Nil if too few of its machines have come back.
+    package mutating func command(_ rule: SavedPool.Rule) throws(APIRefusal) -> PoolCommand? {
+        let machines = rule.machines.compactMap(VirtualMachineName.init).filter { isTrial || state.machine(named: $0) != nil }
+        if machines.count < rule.machines.count { notes.append("The pool lacks \(rule.machines.count - machines.count) of its machines.") }
+        guard machines.count > 1 || machines.count == rule.machines.count || !rule.tags.isEmpty else { return nil }
+        return .createRule(
+            RuleDefinition(
+                name: try valid(RuleName(rule.name), "name"), kind: try valid(RuleKind(rawValue: rule.kind), "kind"),
+                strength: try valid(RuleStrength(rawValue: rule.strength), "strength"), machines: machines, tags: try selectors(rule.tags)))
+    }
+
+    /// Nil if this pool has none of its targets.
+    package mutating func command(_ plan: SavedPool.Plan) throws(APIRefusal) -> PoolCommand? {
+        let targets = plan.targets.compactMap { identity in state.backupTargets.first { $0.definition.identity == identity }?.name }
+        if targets.count < plan.targets.count { notes.append("The pool lacks \(plan.targets.count - targets.count) of its targets.") }
+        guard !targets.isEmpty else { return nil }
+        var definition = BackupPlanDefinition(
+            name: try valid(BackupName(plan.name), "name"), tags: try selectors(plan.tags),
+            schedule: BackupSchedule(minuteOfDay: plan.minuteOfDay, everyHours: plan.everyHours, days: plan.days, timeZone: plan.timeZone),
+            targets: targets,
+            retention: BackupRetention(last: plan.keepLast, daily: plan.keepDaily, weekly: plan.keepWeekly, monthly: plan.keepMonthly))
+        // The lost pool may still run, and two pools would expire each other's backups.
+        definition.isOn = false
+        definition.freezes = plan.freezes
+        definition.alertAfterHours = plan.alertAfterHours
+        definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
+        if let fault = definition.fault { throw APIRefusal(.conflict, fault) }
+        return .backup(.putPlan(definition, isNew: true))
+    }
+}

@@ -1,0 +1,334 @@
+import AgentPorts
+import APIDocuments
+package import Backups
+package import MachineDrafts
+package import PoolModel
+package import PoolRequests
+package import PoolStateMachine
+import PoolViews
+import VMConfigFile
+
+/// Makes the command that restores a machine from its backup. The backup is hostile input: its vm.cfg is read like a new one, and none of
+/// its paths is used.
+package struct MachineRestore {
+    /// The differences between the result and the backup, in sentences.
+    package private(set) var notes: [String] = []
+    /// Whether this is a part of the dry run of a pool, whose ISO files do not exist yet.
+    package var isTrial = false
+    private let source: RestoreSource
+    private let saved: SavedMachine
+    private let original: DomainConfiguration
+    private let state: PoolView
+    private let review: HypervisorReview
+    private var volumes: RestoredVolumes
+
+    /// - Parameter repository: the name of the repository for all disks. Nil prefers their former ones.
+    package init(_ source: RestoreSource, _ saved: SavedMachine, repository: String?, _ state: PoolView, _ review: HypervisorReview)
+        throws(APIRefusal)
+    {
+        self.source = source
+        self.saved = saved
+        self.state = state
+        self.review = review
+        original = try MachineReading.parse(saved.configuration)
+        volumes = try RestoredVolumes(from: source, repository: repository, state)
+    }
+
+    // MARK: A new machine
+
+    /// The machine itself if the pool no longer has it, and a copy otherwise.
+    ///
+    /// - Parameters:
+    ///   - name: asks for a copy with this name.
+    ///   - mustBeOriginal: never makes a copy. Of two requests at once, the pool then refuses the second one.
+    package mutating func newMachine(named name: VirtualMachineName?, group: GroupReference?, by caller: Caller, mustBeOriginal: Bool = false)
+        throws(APIRefusal) -> PoolCommand
+    {
+        let former = try MachineReading.name(source.backup.subject.name)
+        let isCopy = !mustBeOriginal && (source.namesake(in: state) != nil || name ?? former != former)
+        let name = name ?? freeName(like: former)
+        var settings = isCopy ? original.settings.copied(as: name.text) : original.settings
+        if isCopy, saved.guest?.cloudInit != nil {
+            notes.append("The copy has a new UUID, new MAC addresses, new IP addresses, its own host name and no tags.")
+        } else if isCopy {
+            notes.append(
+                """
+                The copy has a new UUID, new MAC addresses and no tags. Its guest still has the host name and any fixed IP address of \
+                "\(former)", so do not run both in one network.
+                """)
+        } else {
+            settings.uuid = source.backup.subject.identifier.description
+            if name != former { notes.append("The machine has the name \"\(name)\", because another machine has its former name.") }
+            keepAddresses(&settings, isAdministrator: caller.role == .administrator)
+        }
+        let group = group ?? source.group(in: state).map { .numbered($0.id) }
+        if group == nil, !isTrial, let former = source.backup.subject.labels["groupName"] {
+            notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")
+        }
+        try restoreDisks(&settings, for: name, group: group, keepsNames: !isCopy, shares: mustBeOriginal)
+        for disk in settings.disks where disk.access.isShared && !mustBeOriginal {
+            notes.append("The machine gets a disk of its own as \(disk.virtualDevice), and no longer shares it with other machines.")
+        }
+        let text = settings == original.settings ? original.text : settings.canonicalText()
+        let read = try MachineReading(text, named: name.text)
+        let hostSettings = review.hostSettings(of: read.configuration)
+        if !hostSettings.isEmpty { notes.append(Self.warning(about: name)) }
+        var autostart = AutostartSettings()
+        autostart.isOn = saved.autostart
+        autostart.order = saved.startOrder
+        autostart.delay = .seconds(saved.startDelaySeconds)
+        if caller.hasShares { (autostart.order, autostart.delay) = (max(autostart.order, AutostartSettings().order), .zero) }
+        var definition = MachineDefinition(
+            name: name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: preferredServers(),
+            configuredName: read.configuredName, autostart: autostart, group: group,
+            hostSettings: hostSettings, volumes: volumes.definitions,
+            protection: saved.protection == ProtectionWish.off.rawValue ? .off : .auto)
+        let guest = try NewGuest(saved.guest, for: name, isCopy: isCopy, state)
+        try guest.complete(&definition)
+        notes += guest.notes(restoring: definition, by: caller.principal, state)
+        var details = isCopy ? [] : tags()
+        if caller.role >= .manager, let owner = source.owner(in: state, for: group) {
+            details.append(.assign(owner: .numbered(owner.id), group: nil))
+        }
+        if !isCopy, saved.isLocked { details.append(.lock(isOn: true)) }
+        if !isCopy, ![ProtectionWish.off, .auto].map(\.rawValue).contains(saved.protection) {
+            notes.append("The machine demanded protection. Now it has `auto`, because a new pool may not offer protection yet.")
+        }
+        return .restore(.create(.createMachine(definition), then: details.map { .machine(.named(name), $0) }))
+    }
+
+    /// The pool accepts such settings from an administrator, who has not written them here.
+    private static func warning(about name: VirtualMachineName) -> String {
+        "The vm.cfg has settings that can reach its server. Read it before you start the machine: `ovm vm show \(name) --config`."
+    }
+
+    private func freeName(like name: VirtualMachineName) -> VirtualMachineName {
+        let others = (1...99).compactMap { VirtualMachineName("\(name.text.prefix(60))-restored\($0 > 1 ? "\($0)" : "")") }
+        return ([name] + others).first { state.machine(named: $0) == nil } ?? name
+    }
+
+    /// Only an administrator may choose a MAC address, and no two machines may have the same one.
+    private mutating func keepAddresses(_ settings: inout DomainSettings, isAdministrator: Bool) {
+        for index in settings.interfaces.indices {
+            guard let mac = settings.interfaces[index].mac else { continue }
+            let other = state.machines.first { $0.requirements.interfaces.contains { $0.address == mac.value } }
+            guard !isAdministrator || other != nil else { continue }
+            settings.interfaces[index].mac = nil
+            let reason = isAdministrator ? "\"\(other?.name.text ?? "")\" has that one now" : "only an administrator may choose one"
+            notes.append("The interface with the MAC address \(mac) gets a new address, because \(reason).")
+        }
+    }
+
+    private mutating func preferredServers() -> [MemberReference] {
+        let names = saved.preferredServers.prefix(PoolLimits.servers).compactMap(ServerName.init)
+        let missing = names.filter { state.server(named: $0) == nil }
+        if !missing.isEmpty { notes.append("The pool lacks these preferred servers: \(missing.map(\.text).joined(separator: ", ")).") }
+        return names.filter { !missing.contains($0) }.map { .named($0) }
+    }
+
+    private mutating func tags() -> [MachineRequest] {
+        let tags = saved.tags.lazy.compactMap { TagSelector($0) }.prefix(RestoreCommand.mostTags).map {
+            MachineRequest.putTag($0.key, $0.value ?? "")
+        }
+        let rest = saved.tags.count - tags.count
+        if rest > 0 { notes.append("\(rest) tags are left out, because a restore sets at most \(RestoreCommand.mostTags).") }
+        return Array(tags)
+    }
+
+    // MARK: Disks
+
+    /// Gives each disk of the backup a new volume. Each other device gets an ISO file of this pool, or is left out.
+    ///
+    /// - Parameters:
+    ///   - shares: gives the machine the shared disks that have come back with another machine.
+    ///   - present: the devices that may stay as they are, because the machine has them now.
+    private mutating func restoreDisks(
+        _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, keepsNames: Bool,
+        shares: Bool = false, present: [DiskConfiguration] = []
+    ) throws(APIRefusal) {
+        var disks: [DiskConfiguration] = []
+        for var disk in settings.disks {
+            let known = saved.disks.first { $0.device == disk.virtualDevice }
+            if shares, source.has(disk.virtualDevice), let volume = sharedVolume(known, for: disk) {
+                (disk.script, disk.target) = (nil, state.path(of: volume))
+                notes.append("The shared disk \"\(volume.name)\" comes from the backup of another machine that has it.")
+            } else if source.has(disk.virtualDevice) {
+                disk.script = nil
+                disk.target = try volumes.add(
+                    disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
+                    formerRepository: known?.repository, group: group, isFirstBoot: known?.isFirstBoot == true)
+            } else if disk.target.isEmpty || present.contains(disk) {
+                // The device needs nothing from the backup.
+            } else if let iso = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)), disk.access == .read, mayInsert(iso)
+            {
+                disk.target = state.path(of: iso)
+            } else {
+                let result = disk.isCDROM ? "The drive is empty." : "The machine does not have it. `ovm vm disk attach` attaches a disk."
+                if !isTrial || known?.isISO != true {
+                    notes.append("The backup lacks \(APIRefusal.shown(disk.virtualDevice)) (\(APIRefusal.shown(disk.target))). \(result)")
+                }
+                disk.target = ""
+                if !disk.isCDROM { continue }
+            }
+            disks.append(disk)
+        }
+        settings.disks = disks
+        guard let lost = source.backup.disks.first(where: { disk in !disks.contains { $0.virtualDevice == disk.name } }) else { return }
+        throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
+    }
+
+    private func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration) -> Volume? {
+        guard disk.access.isShared || disk.access == .read,
+            let volume = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)),
+            volume.kind == .disk
+        else { return nil }
+        if case .failed = volume.state { return nil }
+        let path = state.path(of: volume)
+        return state.machines.contains { $0.requirements.disks.contains { $0.path == path && $0.access != .write } } ? volume : nil
+    }
+
+    /// A private file of another group may have the former name by now.
+    private func mayInsert(_ iso: Volume) -> Bool {
+        if case .failed = iso.state { return false }
+        return iso.kind == .iso && !iso.isFirstBoot && (iso.isApproved || iso.group == source.group(in: state)?.id)
+    }
+
+    private func requireDisks() throws(APIRefusal) {
+        guard source.backup.disks.isEmpty else { return }
+        throw APIRefusal(
+            .conflict, cause: "The backup \(source.shortName) has no disks.",
+            remedy: "Restore it as a new machine: `ovm backup restore \(source.shortName)`.")
+    }
+
+    // MARK: A machine that exists
+
+    /// The machine keeps its name, its UUID, its tags, its owners, its firewall, its cloud-init settings, and the addresses
+    /// of the interfaces that it still has.
+    package mutating func replace(_ machine: VirtualMachine, keepsDisks: Bool) throws(APIRefusal) -> PoolCommand {
+        try requireDisks()
+        let present = try ConfigurationEdit.presentSettings(of: machine)
+        var settings = original.settings
+        (settings.name, settings.uuid) = (present.name, present.uuid)
+        let addresses = present.interfaces.compactMap(\.mac)
+        for index in settings.interfaces.indices where !addresses.contains(where: { $0 == settings.interfaces[index].mac }) {
+            settings.interfaces[index].mac = nil
+        }
+        try restoreDisks(&settings, for: machine.name, group: nil, keepsNames: false, present: present.disks)
+        for disk in present.disks where source.has(disk.virtualDevice) {
+            guard disk.hostPath.flatMap(state.volume(atPathOnServers:))?.madeWith != machine.id || disk.access.isShared else { continue }
+            notes.append("The machine gets a disk of its own as \(disk.virtualDevice). \(APIRefusal.shown(disk.target)) stays as it is.")
+        }
+        // A disk that is newer than the backup would otherwise go to the bin, although nothing replaces it.
+        for disk in present.disks where !settings.disks.contains(where: { $0.virtualDevice == disk.virtualDevice }) {
+            settings.disks.append(disk)
+            notes.append("The machine keeps \(disk.virtualDevice) as it is now, because the backup does not have it.")
+        }
+        var wanted = ChangeMachineRequest()
+        wanted.configuration = settings.canonicalText()
+        var change = try ConfigurationEdit.change(wanted, of: machine, review).change
+        try NewGuest(saved.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
+        if change.hostSettings?.isEmpty != true { notes.append(Self.warning(about: machine.name)) }
+        return .restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: keepsDisks))
+    }
+
+    package mutating func attach(_ device: String?, to machine: VirtualMachine) throws(APIRefusal) -> PoolCommand {
+        try requireDisks()
+        let devices = source.backup.disks.map(\.name)
+        let device = device ?? original.settings.disks.map(\.virtualDevice).first(where: source.has) ?? devices[0]
+        guard source.has(device) else {
+            throw .badValue("disk", device, expected: "a disk of the backup: \(devices.prefix(16).joined(separator: ", "))")
+        }
+        guard let free = try ConfigurationEdit.presentSettings(of: machine).freeDisk else {
+            throw APIRefusal(
+                .conflict, cause: "The virtual machine \"\(machine.name)\" has no free device for another disk.",
+                remedy: "Detach a disk, or attach the backup to another machine.")
+        }
+        let home = state.volumes(of: machine).first { $0.kind == .disk }.flatMap { state.repository($0.repository) }
+        let path = try volumes.add(
+            device, .disk, named: "\(source.backup.subject.name)-\(device)-\(source.shortName)", after: "\(machine.name)-backup",
+            formerRepository: home?.name.text, group: nil)
+        let edit = DeviceEdit.attachDisk("vdev=\(free),access=ro,target=\(path)")
+        let change = try DeviceChange.make(of: machine, .attachDisk, edit, isForced: false, review)
+        let others = devices.filter { $0 != device }.prefix(16)
+        if !others.isEmpty { notes.append("The backup also has \(others.joined(separator: ", ")). Each disk needs its own request.") }
+        return .restore(.attach(.numbered(machine.id), change, volumes.definitions[0]))
+    }
+
+    /// The copy has only the disks of the backup. It has no interface and no device of a server.
+    package mutating func test(of machine: VirtualMachine, _ probe: RestoreProbe, group: GroupReference?) throws(APIRefusal) -> PoolCommand {
+        try requireDisks()
+        // A user does not see all names, so a number would not make this one unique.
+        let name = try MachineReading.name(
+            "\(machine.name.text.prefix(60))-test-\(MachineReading.randomIdentifier().description.prefix(6))")
+        var settings = original.settings.copied(as: name.text)
+        (settings.interfaces, settings.actions) = ([], DomainActions())
+        settings.disks.removeAll { !source.has($0.virtualDevice) }
+        settings.removeDevicesOfServer()
+        if settings.domainType == .hardwareVirtualized, !settings.others.contains(where: { $0.key == "serial" }) {
+            settings.others.append(ConfigurationSetting(key: "serial", value: .text("pty")))
+        }
+        try restoreDisks(&settings, for: name, group: group, keepsNames: false)
+        let (text, allowed) = (settings.canonicalText(), try MachineReading.parse(machine.configuration))
+        let read = try MachineReading(text, named: name.text)
+        // The test of a plan uses no quota. It must not run a machine that its group could never start.
+        if let limit = machine.group.flatMap({ state.groups[$0] })?.quota.memory, read.requirements.memory > limit {
+            throw APIRefusal(
+                .conflict, cause: "The machine in the backup has more memory than the whole quota of its group.",
+                remedy: "Raise the quota with `ovm group set`, or give the machine less memory and back it up again.")
+        }
+        let definition = MachineDefinition(
+            name: name, uuid: read.uuid, configuration: text, requirements: read.requirements,
+            preferredServers: machine.preferredServers.map { .numbered($0) },
+            autostart: AutostartSettings().changed(by: AutostartChange(isOn: false)), group: group,
+            hostSettings: review.hostSettings(of: read.configuration, addedTo: allowed), volumes: volumes.definitions, protection: .off)
+        return .restore(.test(.numbered(machine.id), definition, probe))
+    }
+}
+
+/// The new volumes of one command.
+struct RestoredVolumes {
+    private(set) var definitions: [VolumeDefinition] = []
+    private let source: RestoreSource
+    private let state: PoolView
+    private let wanted: Repository?
+    /// The repository of the first volume.
+    private var home: Repository?
+
+    init(from source: RestoreSource, repository: String?, _ state: PoolView) throws(APIRefusal) {
+        (self.source, self.state) = (source, state)
+        wanted = try repository.map { (name) throws(APIRefusal) in try state.repository(atPath: name) }
+    }
+
+    /// Adds a volume, and returns its path.
+    ///
+    /// - Parameters:
+    ///   - image: the name within the backup.
+    ///   - name: the name of the volume, if it is free. Otherwise the volume is named after `owner`.
+    mutating func add(
+        _ image: String, _ kind: VolumeKind, named name: String?, after owner: String, formerRepository: String?, group: GroupReference?,
+        isFirstBoot: Bool = false, isApproved: Bool = false
+    ) throws(APIRefusal) -> String {
+        guard let bytes = source.backup.disks.first(where: { $0.name == image })?.bytes else {
+            throw source.damaged("It does not have the file \(APIRefusal.shown(image)).")
+        }
+        let content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: bytes)
+        let former = formerRepository.flatMap(RepositoryName.init).flatMap(state.repository(named:)).flatMap { $0.job == nil ? $0 : nil }
+        let repository = if let known = wanted ?? former ?? home { known } else { try state.repository(for: content.size) }
+        func path(_ name: VolumeName) -> String { repository.place.path(of: kind.file(named: name, in: repository.place.kind)) }
+        let numbered = (1...APILimits.volumeNumbers).lazy.compactMap { VolumeName("\(owner.prefix(88))-disk\($0)") }
+        func isFree(_ name: VolumeName) -> Bool {
+            !definitions.contains { $0.name == name } && !state.isTaken(name) && !state.isTaken(path: path(name))
+        }
+        guard let name = name.flatMap(VolumeName.init).flatMap({ isFree($0) ? $0 : nil }) ?? numbered.first(where: isFree) else {
+            throw APIRefusal(
+                .conflict, cause: "The pool found no free name for a disk of \(APIRefusal.shown(owner)).",
+                remedy: "Delete a disk with a similar name, if you no longer need it.")
+        }
+        var definition = VolumeDefinition(
+            name: name, kind: kind, repository: .numbered(repository.id), origin: .backup(content), group: group)
+        (definition.isPrivate, definition.isFirstBoot) = (!isApproved, isFirstBoot && kind == .iso)
+        definitions.append(definition)
+        home = home ?? repository
+        return path(name)
+    }
+}

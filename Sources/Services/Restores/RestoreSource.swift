@@ -1,0 +1,82 @@
+package import AgentPorts
+import APIDocuments
+import FoundationEssentials
+package import PoolModel
+package import PoolRequests
+package import PoolStateMachine
+
+/// A backup from which something is restored. Its labels and files come from outside.
+package struct RestoreSource: Sendable {
+    private let listed: ListedBackup
+
+    package init(_ listed: ListedBackup) { self.listed = listed }
+
+    package var backup: StoredBackup { listed.stored }
+    package var target: BackupName { listed.target }
+    /// The pool that has made it.
+    package var pool: PoolID? { listed.pool }
+    package var shortName: String { String(backup.id.prefix(8)) }
+
+    package func has(_ disk: String) -> Bool { backup.disks.contains { $0.name == disk } }
+
+    // MARK: Machines and owners
+
+    /// The machine with the backup's UUID. A user can choose a UUID, so it may be somebody else's.
+    package func namesake(in state: PoolView) -> VirtualMachine? { state.machine(withUUID: backup.subject.identifier) }
+
+    /// Whether the backup was made of this machine, or of one that has come back as this machine and for the same owners.
+    package func belongs(to machine: VirtualMachine, _ state: PoolView) -> Bool {
+        state.machine(of: listed)?.id == machine.id
+    }
+
+    /// The group that the machine had.
+    package func group(in state: PoolView) -> AccountGroup? { state.formerOwners(of: listed).group.flatMap { state.groups[$0] } }
+
+    /// The account that had the machine, unless it is outside the machine's new group.
+    package func owner(in state: PoolView, for group: GroupReference?) -> Account? {
+        guard let owner = state.formerOwners(of: listed).owner.flatMap({ state.accounts[$0] }) else { return nil }
+        let isMember = owner.groups.contains { id in group == .numbered(id) || state.groups[id].map { group == .named($0.name) } == true }
+        return group == nil || isMember ? owner : nil
+    }
+
+    // MARK: Finding
+
+    /// Finds a backup of a machine.
+    ///
+    /// - Parameter identifier: the beginning of its identifier. Nil takes the newest backup.
+    package static func find(_ identifier: String?, of machine: VirtualMachine, among listings: [BackupListing], _ state: PoolView)
+        throws(APIRefusal) -> RestoreSource
+    {
+        let own = listings.flatMap(\.backups).filter({ state.sees($0) }).map(RestoreSource.init).filter {
+            $0.belongs(to: machine, state) && $0.backup.id.hasPrefix(identifier ?? "")
+        }
+        let newest = Dictionary(grouping: own, by: \.target).values.compactMap { $0.max { $0.backup.sequence < $1.backup.sequence } }
+        if let found = newest.max(by: { ($0.backup.time, $0.target) < ($1.backup.time, $1.target) }) { return found }
+        if let failure = listings.compactMap(\.failure).first {
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, failure.withoutTargetDetail))
+        }
+        throw APIRefusal(
+            .notFound,
+            cause: "The virtual machine \"\(machine.name)\" has no backup\(identifier.map { " \(APIRefusal.shown($0))" } ?? "").",
+            remedy: "List its backups with `ovm backup ls \(machine.name)`, or make one with `ovm backup run \(machine.name)`.")
+    }
+
+    // MARK: Reading
+
+    package func read<Saved: Decodable>(_ type: Saved.Type, from file: String, through backups: (any BackupPort)?) async throws(APIRefusal) -> Saved
+    {
+        guard let backups, let access = await backups.access(to: target) else {
+            throw APIRefusal(PoolRefusal(.backupNotFound, .restoreRequestInvalid))
+        }
+        let bytes: [UInt8]
+        do { bytes = try await backups.store.file(file, of: backup.id, in: access) } catch {
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message.withoutTargetDetail))
+        }
+        do { return try APIJSON.decode(type, from: Data(bytes)) } catch { throw damaged("Its file \(file) is not valid.") }
+    }
+
+    package func damaged(_ cause: String) -> APIRefusal {
+        APIRefusal(
+            .conflict, cause: "The backup \(shortName) cannot be restored. \(cause)", remedy: "Choose another one from `ovm backup ls`.")
+    }
+}
