@@ -19,7 +19,8 @@ struct Port {
 
     /// Runs the port during `body`.
     static func with(
-        consoles: (any ConsoleGateway)? = nil, volumes: (any VolumePort)? = nil, _ body: (Port) async throws -> Void
+        consoles: (any ConsoleGateway)? = nil, volumes: (any VolumePort)? = nil, timeouts: ConnectionTimeouts = ConnectionTimeouts(),
+        _ body: (Port) async throws -> Void
     ) async throws {
         let scene = try await Scene(consoles: consoles, volumes: volumes)
         let key = try PrivateKey.generate()
@@ -30,7 +31,8 @@ struct Port {
                 .queryServer(
                     pool: Scene.pool, authority: scene.authority.certificate,
                     credential: try TLSCredential(certificate: certificate, key: key))))
-        let configuration = APIListenerConfiguration(host: "127.0.0.1", port: 0, tls: tls, issuer: CurrentAuthority(scene.authority))
+        var configuration = APIListenerConfiguration(host: "127.0.0.1", port: 0, tls: tls, issuer: CurrentAuthority(scene.authority))
+        configuration.timeouts = timeouts
         let server = APIListener(
             configuration: configuration, gateway: scene.gateway, archive: scene.archive, clock: scene.gateway.clock,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, consoles: consoles, volumes: volumes)
@@ -51,6 +53,7 @@ struct Port {
             .connect(host: "127.0.0.1", port: number) { channel in
                 channel.eventLoop.makeCompletedFuture {
                     var limits = TLSLimits()
+                    limits.handshakeTimeout = .seconds(3_600)
                     limits.pendingBytes = 4 * 1_048_576
                     try channel.pipeline.syncOperations.addHandler(context.makeHandler(.connecting, limits: limits))
                     return try NIOAsyncChannel<ByteBuffer, ByteBuffer>(

@@ -12,13 +12,30 @@ extension Port {
             .bind(to: SocketAddress(ipAddress: address, port: 0))
             .connect(host: "127.0.0.1", port: number).get()
     }
+
+    /// Opens a connection, waits until one of `strangers` is closed, and then returns the answer to a request.
+    ///
+    /// Each event loop gives seats to its own connections, so the last stranger may get a seat after this connection. If this connection
+    /// had ended by then, there would be room for all strangers.
+    fileprivate func askForHealth(replacingOneOf strangers: [any Channel]) async throws -> String {
+        let channel = try await connect()
+        var text = ""
+        try await channel.executeThenClose { inbound, outbound in
+            while strangers.allSatisfy({ $0.isActive }) { try await Task.sleep(for: .milliseconds(1)) }
+            try await outbound.write(ByteBuffer(string: "GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"))
+            for try await buffer in inbound { text += String(buffer: buffer) }
+        }
+        return text
+    }
 }
 
 @Suite("Connections of unknown callers on a network", .timeLimit(.minutes(2)))
 struct StrangerConnectionTests {
     @Test("a new connection replaces one of them, but a known caller keeps its connection", arguments: ["/v1/pool", "/v1/servers/alpha"])
     func makeRoom(path: String) async throws {
-        try await Port.with { port in
+        // No time limit ends during the test, so only a new connection can close another one.
+        let timeouts = ConnectionTimeouts(handshake: .seconds(3_600), head: .seconds(3_600), idle: .seconds(3_600))
+        try await Port.with(timeouts: timeouts) { port in
             let request = ByteBuffer(string: "GET \(path) HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer admin-secret\r\n\r\n")
             try await port.connect().executeThenClose { inbound, outbound in
                 var answers = inbound.makeAsyncIterator()
@@ -31,17 +48,13 @@ struct StrangerConnectionTests {
                 }
                 defer { for stranger in strangers { stranger.close(promise: nil) } }
 
-                let newcomer = try await port.exchange("GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
-                let deadline = ContinuousClock.now + .seconds(30)
-                while strangers.allSatisfy({ $0.isActive }), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(1)) }
-                // Without the new connection, the time limit for the TLS handshake would close all of them.
-                let left = strangers.filter { $0.isActive }.count
+                let newcomer = try await port.askForHealth(replacingOneOf: strangers)
                 try await outbound.write(request)
                 let second = try await answers.next().map { String(buffer: $0) }
+                let left = strangers.filter { $0.isActive }.count
 
                 #expect(newcomer.hasPrefix("HTTP/1.1 200"))
-                // On a busy computer, the oldest ones reach that time limit meanwhile.
-                #expect((1..<APILimits.strangers).contains(left))
+                #expect(left == APILimits.strangers - 1)
                 #expect(first?.hasPrefix("HTTP/1.1 200") == true && second?.hasPrefix("HTTP/1.1 200") == true)
             }
         }

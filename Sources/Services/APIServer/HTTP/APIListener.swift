@@ -20,6 +20,7 @@ package struct APIListenerConfiguration: Sendable {
     package let requestsPerSecond: Int
     /// The generation of the pool. Joining servers receive it.
     package let generation: PoolGeneration
+    var timeouts = ConnectionTimeouts()
 
     /// - Precondition: `tls` was created from a `TLSConfiguration.queryServer`, `port` is from 0 to 65535, and `requestsPerSecond` is
     ///   greater than 0.
@@ -112,8 +113,11 @@ package struct APIListener: Sendable {
         guard let permit = service.rateLimiter.enter(ClientAddress(channel.remoteAddress), at: now, close: { channel.close(promise: nil) })
         else { throw ConnectionRefused() }
         channel.closeFuture.whenComplete { _ in permit.leave() }
-        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting))
-        let connection = OpenConnection(channel: channel, ended: try HTTPConnection.install(on: channel, responder, permit))
+        var limits = TLSLimits()
+        limits.handshakeTimeout = configuration.timeouts.handshake
+        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting, limits: limits))
+        let ended = try HTTPConnection.install(on: channel, responder, permit, timeouts: configuration.timeouts)
+        let connection = OpenConnection(channel: channel, ended: ended)
         if case .terminated = accepted.yield(connection) { throw ConnectionRefused() }
     }
 }

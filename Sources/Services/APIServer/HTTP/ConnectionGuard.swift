@@ -28,6 +28,7 @@ final class ConnectionGuard: ChannelInboundHandler {
     private(set) var peer: PeerIdentity?
     /// The seat of this connection; nil after its caller is known.
     private var permit: ConnectionPermit?
+    private let timeouts: ConnectionTimeouts
     private var context: ChannelHandlerContext?
     /// The time at which the connection is closed; nil if nothing is expected from the client.
     private var deadline: NIODeadline?
@@ -40,14 +41,17 @@ final class ConnectionGuard: ChannelInboundHandler {
     private var hasHeadBegun = false
     private var isSecure = false
 
-    init(_ permit: ConnectionPermit? = nil) { self.permit = permit }
+    init(_ permit: ConnectionPermit? = nil, timeouts: ConnectionTimeouts = ConnectionTimeouts()) {
+        self.permit = permit
+        self.timeouts = timeouts
+    }
 
     /// Starts the time limit for the first request. It is as short as for a head that has begun, because a new client should have a
     /// request.
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         isWithinHead = true
-        expect(within: APILimits.headTimeout)
+        expect(within: timeouts.head)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -65,7 +69,7 @@ final class ConnectionGuard: ChannelInboundHandler {
             hasHeadBegun = true
             if !isWithinHead {
                 isWithinHead = true
-                expect(within: APILimits.headTimeout)
+                expect(within: timeouts.head)
             }
         }
         context.fireChannelRead(data)
@@ -113,7 +117,7 @@ final class ConnectionGuard: ChannelInboundHandler {
     private func requestEnded() {
         isAnswering = false
         permit?.setAnswering(false)
-        expect(within: APILimits.idleTimeout)
+        expect(within: timeouts.idle)
     }
 
     /// Starts a time limit. Single bytes do not extend it: the whole head must arrive in time.

@@ -59,14 +59,16 @@ final class HTTPConnection: ChannelDuplexHandler {
     /// Adds the handlers for HTTP to the end of a channel's pipeline. Call this on the channel's event loop.
     ///
     /// - Returns: a future that succeeds when the channel has closed and its last request has ended.
-    static func install(on channel: any Channel, _ responder: APIResponder, _ permit: ConnectionPermit?) throws -> EventLoopFuture<Void> {
+    static func install(
+        on channel: any Channel, _ responder: APIResponder, _ permit: ConnectionPermit?, timeouts: ConnectionTimeouts = ConnectionTimeouts()
+    ) throws -> EventLoopFuture<Void> {
         var limits = NIOHTTPDecoderLimitConfiguration()
         limits.maxHeaderFieldSize = APILimits.headerBytes
         limits.maxHeaderListSize = APILimits.headerBytes
         limits.maxHeaderFieldCount = APILimits.headerFields
         // After a request for another protocol, the decoder only collects the bytes.
         let decoder = ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: limits), maximumBufferSize: 2 * APILimits.headerBytes)
-        let guardian = ConnectionGuard(permit)
+        let guardian = ConnectionGuard(permit, timeouts: timeouts)
         try channel.pipeline.syncOperations.addHandlers(guardian, decoder)
         let connection = HTTPConnection(channel, responder, guardian)
         do {
