@@ -45,11 +45,16 @@ struct NameCompletionTests {
         try await withPool { _ in
             .silence
         } claim: { path in
-            let begin = ContinuousClock.now
+            let words = ["ovm", "vm", "show", "--pool", path, ""]
+            let standard = NameCompletion(words: words, cursor: 5, environment: [:], eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+            // The client's own timeouts last an hour here, so only the end of this sleep can end the completion.
+            var expired = Self.completion(words)
+            expired.sleep = { _ in }
 
-            #expect(await Self.names(.machine, ["ovm", "vm", "show", "--pool", path, ""]) == [])
+            #expect(standard.timeout == .seconds(1))
+            #expect(await standard.names(of: .machine) == [])
+            #expect(await expired.names(of: .machine) == [])
             #expect(await Self.names(.machine, ["ovm", "vm", "show", "--pool", path + "x", ""]) == [])
-            #expect(ContinuousClock.now - begin < .seconds(10))
         }
     }
 
@@ -69,7 +74,8 @@ struct NameCompletionTests {
 
     private static func completion(_ words: [String]) -> NameCompletion {
         NameCompletion(
-            words: words, cursor: words.count - 1, environment: [:], eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+            words: words, cursor: words.count - 1, environment: ["OVM_COMPLETION_SECONDS": "3600"],
+            eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
     }
 
     private static func names(_ noun: NameCompletion.Noun, _ words: [String]) async -> [String] {

@@ -190,6 +190,7 @@ private struct ShellSession {
         process.executableURL = URL(filePath: terminal)
         process.arguments = ["-qfec", shell == "zsh" ? "zsh -f -i" : "fish --no-config", "/dev/null"]
         process.environment = ["PATH": "\(programs):/usr/bin:/bin", "TERM": "xterm", "HOME": scene.folder, "LANG": "C.UTF-8"]
+        process.environment?["OVM_COMPLETION_SECONDS"] = "3600"
         process.standardInput = keys
         process.standardOutput = try FileHandle(forWritingTo: URL(filePath: screen))
         process.standardError = FileHandle.nullDevice
@@ -208,16 +209,11 @@ private struct ShellSession {
         try scene.eventually("the shell to show \(expected)") { try shown().dropFirst(before).contains(expected) }
     }
 
-    /// Types the beginning of a line and the Tab key. The program gives up after a second, so on a busy machine the key is pressed again.
+    /// Types the beginning of a line and the Tab key.
     func complete(_ beginning: String, to expected: String) throws {
         let before = try shown().count
         try keys.fileHandleForWriting.write(contentsOf: Data((beginning + "\t").utf8))
-        var looks = 0
-        try scene.eventually("\(expected) after \(beginning)") {
-            looks += 1
-            if looks % 150 == 0 { try keys.fileHandleForWriting.write(contentsOf: Data("\t".utf8)) }
-            return try shown().dropFirst(before).contains(expected)
-        }
+        try scene.eventually("\(expected) after \(beginning)") { try shown().dropFirst(before).contains(expected) }
     }
 
     private func shown() throws -> String { String(decoding: try Data(contentsOf: URL(filePath: screen)), as: UTF8.self) }
@@ -248,6 +244,7 @@ extension ProgramScene {
         let words = line.map { "'\($0)'" }.joined(separator: " ")
         let text = """
             set -u; PATH='\(URL(filePath: try Self.executable).deletingLastPathComponent().path)':$PATH
+            export OVM_COMPLETION_SECONDS=3600
             source '\(folder)/ovm.bash'
             COMP_WORDS=(\(words)); COMP_CWORD=\(line.count - 1); COMP_LINE="${COMP_WORDS[*]}"; COMP_POINT=${#COMP_LINE}
             set +u; COMPREPLY=()
@@ -283,6 +280,8 @@ extension ProgramScene {
 
     /// Requests a completion in the same way as the scripts of `--generate-completion-script`, with the cursor at the end of the line.
     func complete(_ command: [String], _ argument: String, line: [String]) throws -> Outcome {
-        try run(["---completion"] + command + ["--", argument, "\(line.count - 1)", "0"] + line)
+        let position: [String] = ["--", argument, "\(line.count - 1)", "0"]
+        let arguments: [String] = ["---completion"] + command + position + line
+        return try end(of: launch(arguments, variables: ["OVM_COMPLETION_SECONDS": "3600"]))
     }
 }

@@ -27,8 +27,10 @@ package struct NameCompletion: Sendable {
         case volume
     }
 
-    /// The timeout for a completion.
-    private static let timeout = Duration.seconds(1)
+    /// The timeout for a completion: one second, or 1 to 3,600 seconds from `OVM_COMPLETION_SECONDS`.
+    let timeout: Duration
+    /// Waits for the end of the timeout. Tests replace it.
+    var sleep: @Sendable (Duration) async throws -> Void = { try await Task.sleep(for: $0) }
 
     private let words: CommandWords
     private let environment: [String: String]
@@ -41,6 +43,8 @@ package struct NameCompletion: Sendable {
         self.words = CommandWords(words, cursor: cursor)
         self.environment = environment
         group = eventLoopGroup
+        let seconds = environment["OVM_COMPLETION_SECONDS"].flatMap { Int($0) } ?? 1
+        timeout = .seconds(min(max(seconds, 1), 3_600))
     }
 
     /// Returns all names of a kind. The shell selects those that match the typed text.
@@ -48,7 +52,7 @@ package struct NameCompletion: Sendable {
         await withTaskGroup(of: [String]?.self) { group in
             group.addTask { await ask(for: noun) }
             group.addTask {
-                do { try await Task.sleep(for: Self.timeout) } catch { return nil }
+                do { try await self.sleep(timeout) } catch { return nil }
                 return nil
             }
             let first = await group.next()
@@ -67,9 +71,9 @@ package struct NameCompletion: Sendable {
         do {
             let store = PoolFileStore(path: try PoolFile.locate(option: words.value(of: "--pool"), environment: environment))
             var limits = ClientLimits()
-            limits.connect = Self.timeout
-            limits.attempt = Self.timeout
-            limits.timeout = Self.timeout
+            limits.connect = timeout
+            limits.attempt = timeout
+            limits.timeout = timeout
             let client = try PoolClient(file: store.read(), store: store, limits: limits, eventLoopGroup: group)
             let names = try await read(noun, client)
             await client.shutdown()
