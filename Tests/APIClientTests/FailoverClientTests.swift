@@ -186,7 +186,7 @@ struct FailoverClientTests {
     func doesNotRepeatUnkeyedWrites(hangsUp: Bool) async throws {
         let lossy = try await StandInServer(pool) { _, _ in hangsUp ? .hangUp : .silence }
         let other = try await StandInServer(pool) { _, _ in .answer(status: 200, body: "{}") }
-        let client = try client(of: [lossy, other]) { $0.attempt = .seconds(1) }
+        let client = try client(of: [lossy, other]) { $0.attempt = .seconds(hangsUp ? 3_600 : 1) }
 
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.POST, "/v1/vms")) }
 
@@ -216,12 +216,14 @@ struct FailoverClientTests {
     func keepsDoubt() async throws {
         let noMaster = noMaster
         let server = try await StandInServer(pool) { _, count in count == 0 ? .hangUp : noMaster }
-        let client = try client(of: [server]) { $0.timeout = .milliseconds(1_500) }
+        let client = try client(of: [server])
+        let start = ContinuousClock.now
+        await client.useClock { server.heard.count < 2 ? start : start.advanced(by: .seconds(3_600)) }
 
         let error = await #expect(throws: ClientError.self) { try await client.send(.keyed(.POST, "/v1/vms")) }
 
         #expect(error?.exitCode == 4)
-        #expect(server.heard.count >= 2)
+        #expect(server.heard.count == 2)
         try await close(client, server)
     }
 
@@ -238,14 +240,13 @@ struct FailoverClientTests {
         try await close(client, server)
     }
 
-    @Test("a cancelled caller does not wait for the answer")
+    @Test("a cancelled caller does not wait for the answer", .timeLimit(.minutes(1)))
     func canBeCancelled() async throws {
         let server = try await StandInServer(pool) { _, _ in .silence }
         let client = try client(of: [server]) { $0.attempt = .seconds(600) }
 
         let sending = Task { try await client.send(ClientRequest(.GET, "/v1/pool")) }
-        let deadline = ContinuousClock.now.advanced(by: .seconds(10))
-        while server.heard.isEmpty, ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
+        while server.heard.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
         sending.cancel()
         let result = await sending.result
 
@@ -295,6 +296,7 @@ struct FailoverClientTests {
 
     private func client(of servers: [StandInServer], adjust: (inout ClientLimits) -> Void = { _ in }) throws -> FailoverClient {
         var limits = ClientLimits()
+        limits.connect = .seconds(60)
         adjust(&limits)
         return FailoverClient(
             poolID: pool.identifier, tls: try pool.clientContext(), servers: servers.map(\.address), bearer: "secret",

@@ -24,6 +24,7 @@ struct OlderStateTests {
 
     private func client(of servers: KeyValuePairs<String, StandInServer>, timeout: Duration = .seconds(1)) throws -> FailoverClient {
         var limits = ClientLimits()
+        limits.connect = .seconds(60)
         limits.timeout = timeout
         return try FailoverClient(file: pool.file(servers), eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: limits)
     }

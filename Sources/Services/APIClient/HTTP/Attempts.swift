@@ -7,6 +7,7 @@ struct Attempts {
     /// Whether the request only reads. If its answer is lost, nothing is in doubt.
     private let isReading: Bool
     private let deadline: ContinuousClock.Instant
+    private let now: @Sendable () -> ContinuousClock.Instant
     /// The errors of the servers in this round, in order.
     private var causes: [String] = []
     /// The number of servers in this round that this client does not trust.
@@ -26,10 +27,11 @@ struct Attempts {
     private static let longestPause = Duration.seconds(5)
     private static let shortestPause = Duration.milliseconds(200)
 
-    init(_ request: ClientRequest, timeout: Duration) {
+    init(_ request: ClientRequest, timeout: Duration, now: @escaping @Sendable () -> ContinuousClock.Instant = { ContinuousClock.now }) {
         isRepeatable = request.isRepeatable
         isReading = request.method == .GET || request.method == .HEAD
-        deadline = ContinuousClock.now.advanced(by: timeout)
+        deadline = now().advanced(by: timeout)
+        self.now = now
     }
 
     /// Returns the answer for the caller; nil if another server should be tried.
@@ -97,7 +99,7 @@ struct Attempts {
     mutating func pauseOrGiveUp() async throws(ClientError) {
         // After a lost answer, a failover may be in progress. The other servers will know more shortly.
         let pause = pause ?? (doubt == nil ? nil : Self.shortestPause)
-        guard let pause, ContinuousClock.now.advanced(by: pause) < deadline else { throw verdict }
+        guard let pause, now().advanced(by: pause) < deadline else { throw verdict }
         do {
             try await Task.sleep(for: pause)
         } catch {

@@ -27,6 +27,8 @@ package actor FailoverClient {
     private var idle: [NetworkAddress: [HTTPConnection]] = [:]
     /// The server whose state this client reads while there is no Server Pool Master; nil if there is one.
     var olderSource: NetworkAddress?
+    /// The clock for the timeout of all attempts together.
+    private var now: @Sendable () -> ContinuousClock.Instant = { ContinuousClock.now }
 
     /// - Parameters:
     ///   - servers: the servers, in the order in which they are tried.
@@ -63,7 +65,7 @@ package actor FailoverClient {
     /// - Throws: `.problem` for each answer with a status of 400 or more.
     package func send(_ request: ClientRequest) async throws(ClientError) -> ClientResponse {
         if let olderSource, let answer = try await readOlderState(request, of: [olderSource]) { return answer }
-        var attempts = Attempts(request, timeout: limits.timeout)
+        var attempts = Attempts(request, timeout: limits.timeout, now: now)
         while true {
             for address in serversInOrder() {
                 do {
@@ -98,7 +100,7 @@ package actor FailoverClient {
 
     /// Sends a request on its own connection. The caller reads the answer in pieces.
     func open(_ request: ClientRequest) async throws(ClientError) -> (HTTPResponseHead, HTTPConnection) {
-        var attempts = Attempts(request, timeout: limits.timeout)
+        var attempts = Attempts(request, timeout: limits.timeout, now: now)
         while true {
             for address in serversInOrder() {
                 do {
@@ -208,6 +210,9 @@ package actor FailoverClient {
         guard let lastGood, addresses.contains(lastGood) else { return addresses }
         return [lastGood] + addresses.filter { $0 != lastGood }
     }
+
+    /// Lets a test decide when the timeout of all attempts is over.
+    func useClock(_ now: @escaping @Sendable () -> ContinuousClock.Instant) { self.now = now }
 
     func remember(_ address: NetworkAddress) { lastGood = address }
 
