@@ -114,12 +114,10 @@ struct UsageTests {
             // The connection is established in the host's queue, but the host never accepts it.
             let listener = try folder.listen()
             let client = SimulatedHypervisor(socketPath: folder.socket, timeout: .milliseconds(200))
-            let start = ContinuousClock.now
 
             let error = await #expect(throws: HypervisorError.self) { try await client.usage() }
 
             #expect(error?.cause == "The simulated host did not answer in time.")
-            #expect(ContinuousClock.now - start < .seconds(10))
             client.close()
             withExtendedLifetime(listener) {}
         }

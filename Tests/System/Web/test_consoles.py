@@ -73,7 +73,7 @@ def test_special_keys_and_a_window_of_its_own(tab, kind, keys, wanted):
     page.get_by_role("button", name="More actions").click()
     with page.expect_popup() as own:
         page.get_by_role("menuitem", name="own window").click()
-    expect(own.value.get_by_role("status")).to_have_text("Connected", timeout=15000)
+    expect(own.value.get_by_role("status")).to_have_text("Connected")
     expect(page).to_have_url(f"{screen.address}ui/vms/erp-db01")
     screen.check()
 

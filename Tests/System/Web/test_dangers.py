@@ -170,7 +170,7 @@ def test_without_a_master_the_page_promises_nothing_about_machines(tab, pool, ha
     expect(page.get_by_text("Live · master")).to_be_visible()
     halted(*(name for name in pool.servers if name != pool.first))
     banner = page.locator(".difficulty")
-    expect(banner).to_contain_text("may have changed", timeout=15000)
+    expect(banner).to_contain_text("may have changed")
     screen.check(isProvoked=True)
 
 

@@ -113,8 +113,8 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
 
     notice.get_by_role("button", name="Reboot now").click()
     page.get_by_role("dialog").get_by_role("button", name="Reboot").click()
-    expect(notice).to_have_count(0, timeout=15000)
-    expect(page.locator(".state .now .status")).to_have_text("Running", timeout=15000)
+    expect(notice).to_have_count(0)
+    expect(page.locator(".state .now .status")).to_have_text("Running")
     needs = shown(pool, "vm", "show", "grow01")["requirements"]
     assert (needs["memoryMiB"], needs["virtualCPUs"]) == (512, 2)
 
@@ -189,12 +189,12 @@ def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     for name in machines:
         body = {"configuration": f'name = "{name}"\nmemory = 64\n', "start": True}
         page.evaluate(CREATE, json.dumps(body))
-    expect(page.locator(".rows-body [role=row]", has_text="Running")).to_have_count(9, timeout=15000)
+    expect(page.locator(".rows-body [role=row]", has_text="Running")).to_have_count(9)
     page.get_by_label("Select all").check()
     page.get_by_role("region", name="Selected machines").get_by_role("button", name="Stop").click()
     page.get_by_label("Reason").fill("Umzug – 機房")
     page.get_by_role("dialog").get_by_role("button", name="Stop").click()
-    expect(page.locator(".rows-body [role=row]", has_text="Off")).to_have_count(9, timeout=15000)
+    expect(page.locator(".rows-body [role=row]", has_text="Off")).to_have_count(9)
 
     dialog = choose(screen.open("vms/why0"), "More actions", "Act with a reason")
     dialog.get_by_label("Action").select_option("lock")

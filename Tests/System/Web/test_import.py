@@ -45,7 +45,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     page.get_by_role("button", name="Upload").click()
     preview = page.locator(".card", has=page.locator(".facts"))
-    expect(preview).to_contain_text("00:0c:29:94:89:23", timeout=15000)
+    expect(preview).to_contain_text("00:0c:29:94:89:23")
     expect(preview.locator(".notes")).to_contain_text("sound")
     assert len(packages(page)) == 1
 
@@ -85,7 +85,7 @@ def test_a_failed_import_leaves_no_machine(tab, pool, tmp_path):
 
     page.locator("footer").get_by_role("button", name="Import").click()
 
-    expect(page).to_have_url(re.compile("/ui/new-machine.*failed=[0-9]"), timeout=15000)
+    expect(page).to_have_url(re.compile("/ui/new-machine.*failed=[0-9]"))
     expect(page.get_by_role("alert").first).to_be_visible()
     eventually(lambda: "torn" not in pool.run("vm", "ls") + pool.run("disk", "ls"))
     assert packages(page) == [package]

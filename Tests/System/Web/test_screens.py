@@ -21,6 +21,10 @@ AXE = Axe().axe_script
 RULES = {"resultTypes": ["violations"], "runOnly": ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "best-practice"]}
 # The themes differ only in their colours.
 COLOURS = {"resultTypes": ["violations"], "runOnly": ["color-contrast", "link-in-text-block"]}
+THEME_DRAWN = """async (theme) => {
+  while (!matchMedia(`(prefers-color-scheme: ${theme})`).matches) await new Promise(requestAnimationFrame);
+  for (let frame = 0; frame < 2; frame++) await new Promise(requestAnimationFrame);
+}"""
 
 
 def findings(page):
@@ -30,7 +34,7 @@ def findings(page):
     found = []
     for theme, rules in (("dark", COLOURS), ("light", RULES)):
         page.emulate_media(color_scheme=theme)
-        page.wait_for_timeout(80)
+        page.evaluate(THEME_DRAWN, theme)
         found += [(theme, rule) for rule in page.evaluate("(rules) => axe.run(rules).then((found) => found.violations)", rules)]
     return [f"{theme} {rule['id']}: {node['target']} {node['failureSummary']}" for theme, rule in found for node in rule["nodes"]]
 

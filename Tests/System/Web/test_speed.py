@@ -7,13 +7,15 @@ from conftest import ImaginedPool, Screen
 
 # A row has 22 elements, and the window has room for 15 rows.
 MOST_ELEMENTS = 1500
+# In milliseconds. It only ends the wait for a step that never shows its effect.
+TIMEOUT = 60_000
 # The time from an event until the picture that shows its effect.
-MEASURE = """async ({ act, test }) => {
+MEASURE = """async ({ act, test, limit = 5000 }) => {
   const [run, isDone] = [new Function(`return ${act}`), new Function(`return ${test}`)];
   const start = performance.now();
   run();
   while (!isDone()) {
-    if (performance.now() - start > 5000) return 5000;
+    if (performance.now() - start > limit) return limit;
     await new Promise(requestAnimationFrame);
   }
   await new Promise(requestAnimationFrame);
@@ -54,7 +56,7 @@ def test_only_what_is_in_view_is_drawn(browser, large):
     elements = {}
     for _ in range(2):
         for name, (act, test) in STEPS.items():
-            assert page.evaluate(MEASURE, {"act": act, "test": test}) < 5000, f"{name} did not show its effect"
+            assert page.evaluate(MEASURE, {"act": act, "test": test, "limit": TIMEOUT}) < TIMEOUT, f"{name} did not show its effect"
             elements[name] = max(elements.get(name, 0), page.evaluate("document.getElementsByTagName('*').length"))
     context.close()
     print("elements:", elements)

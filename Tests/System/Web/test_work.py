@@ -135,7 +135,7 @@ def test_a_cancel_without_an_answer_is_sent_again(tab, file):
     with page.expect_event("requestfailed", lambda request: request.method == "DELETE"):
         row.get_by_role("button", name="Cancel").click()
 
-    expect(row).to_have_count(0, timeout=15_000)
+    expect(row).to_have_count(0)
     assert read(page, f"tasks/{task}")["status"] == "cancelled"
 
 
@@ -213,7 +213,7 @@ def test_the_drawer_cancels_a_task_and_shows_a_failure(tab, pool):
         pool.run("vm", "migrate", "drawn", "--no-wait")
         running.get_by_role("button", name="Cancel").click()
         page.get_by_role("dialog").get_by_role("button", name="Cancel task").click()
-        expect(running).to_have_count(0, timeout=15_000)
+        expect(running).to_have_count(0)
     finally:
         pool.control(server, {"release": {}})
     eventually(lambda: "migrate" in json.loads(pool.run("vm", "show", "drawn", "-o", "json"))["operations"])
