@@ -29,6 +29,7 @@ struct PoolReplayTests {
         let past = try FakePast(stateSnapshots: stateSnapshots)
         let replay = await replay(past)
         let states = await past.states
+        try #require(states.count > Int(stateSnapshots.first ?? 1))
 
         for first in Int(stateSnapshots.first ?? 1)..<states.count {
             for last in first..<states.count {

@@ -44,6 +44,7 @@ struct CompletionTests {
 
         #expect(words == ["start"])
         #expect(names == ["web01"])
+        var checked = 0
         for command in try #require(try HelpTests.tree().all.first { $0.path == "ovm vm tag" }).all where command.isLeaf {
             // Only for commands with a key after the name.
             guard (command.arguments ?? []).contains(where: { $0.kind == "positional" && $0.valueName == "key" }) else { continue }
@@ -52,9 +53,11 @@ struct CompletionTests {
                     let line = ["ovm", "vm", "tag", command.commandName, "--pool", pool, "web01", name, "json", ""]
                     let keys = try scene.complete(["vm", "tag", command.commandName], "positional@1", line: line)
                     #expect(keys.output.split(separator: "\n") == ["owner/team"], "\(command.path) \(name)")
+                    checked += 1
                 }
             }
         }
+        #expect(checked > 0)
     }
 
     @Test("zsh and fish complete the pool's names, if they are installed", arguments: ["zsh", "fish"])

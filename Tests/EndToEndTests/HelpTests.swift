@@ -79,7 +79,10 @@ struct HelpTests {
 
     @Test("every command without subcommands has an example")
     func showsExamples() throws {
-        for command in try Self.tree().all where command.isLeaf {
+        let commands = try Self.tree().all.filter { $0.isLeaf }
+        try #require(commands.count > 1)
+
+        for command in commands {
             let lines = (command.discussion ?? "").split(separator: "\n")
             #expect(lines.contains { $0.hasPrefix("  \(command.path)") }, "\(command.path)")
         }

@@ -62,6 +62,7 @@ struct CatalogueTests {
     func matchesCalls() throws {
         let declarations = try Self.declarations()
         let uses = try Self.uses(of: Set(declarations.keys))
+        try #require(!declarations.isEmpty)
 
         for (name, code) in declarations {
             let shown = Self.argumentNames(in: Catalogue.texts[code] ?? "")

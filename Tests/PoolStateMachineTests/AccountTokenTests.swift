@@ -29,7 +29,10 @@ struct AccountTokenTests {
         var scene = try PoolScene()
         let (id, anna) = try scene.createAccount("anna", .administrator)
         let limited = try Self.add(5, scope: .manager, to: anna, in: &scene)
-        guard case .operator(_, _, let number?) = limited else { return }
+        guard case .operator(_, _, let number?) = limited else {
+            Issue.record("\(limited) has no token")
+            return
+        }
         let maintenance = PoolCommand.maintenance(server: PoolScene.one, isOn: true)
 
         #expect(scene.apply(maintenance, by: limited) == .done(.none))

@@ -184,7 +184,10 @@ struct AuthorisationTests {
     @Test("a revoked account, a false name and a removed server are refused at once")
     func refusesStrangers() throws {
         var (scene, _, user, _) = try scene()
-        guard case .operator(_, let account, _) = user else { return }
+        guard case .operator(_, let account, _) = user else {
+            Issue.record("\(user) is not an operator")
+            return
+        }
 
         expectRefused(scene.apply(.startMachine(Self.machine), by: .operator(name: "root", account: account, token: nil)), .notAllowed)
         #expect(scene.apply(.revokeAccount(account)) == .done(.none))

@@ -130,7 +130,10 @@ struct MigrationTests {
         pool.scene.open(PoolScene.two)
         pool.scene.open(PoolScene.three)
         pool.scene.observe(pool.id, .running)
-        guard try pool.machine.status == .running else { return }
+        let isEnding = ending == .stopped || ending == .guestEnded
+        try #require(try pool.machine.status == (isEnding ? .shuttingDown : .running))
+        // A machine that shuts down cannot migrate again.
+        guard !isEnding else { return }
         _ = try pool.begin(MigrationRequest(target: PoolScene.three))
         #expect(try pool.machine.migration?.epoch == PlacementEpoch(3))
     }

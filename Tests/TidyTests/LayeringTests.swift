@@ -10,6 +10,7 @@ struct LayeringTests {
     static func sources(_ folder: String) throws -> [(path: String, lines: [String])] {
         let base = root.appending(path: folder)
         let found = FileManager.default.enumerator(atPath: base.path)?.allObjects.compactMap { $0 as? String } ?? []
+        try #require(found.contains { $0.hasSuffix(".swift") }, "\(folder) has no Swift files")
         return try found.filter { $0.hasSuffix(".swift") && !$0.hasSuffix(".pb.swift") }.sorted().map { name in
             let text = try String(contentsOf: base.appending(path: name), encoding: .utf8)
             return ("\(folder)/\(name)", text.components(separatedBy: "\n"))

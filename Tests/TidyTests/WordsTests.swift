@@ -76,6 +76,7 @@ struct WordsTests {
             $0.hasSuffix(".md")
         }
         let index = try String(contentsOf: Self.root.appending(path: "docs/README.md"), encoding: .utf8)
+        try #require(!pages.isEmpty)
         for page in pages where page.hasSuffix(".md") && page != "docs/README.md" {
             #expect(index.contains("(\(page.dropFirst(5)))"), "\(page)")
         }

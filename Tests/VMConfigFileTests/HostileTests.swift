@@ -103,6 +103,7 @@ struct HostileTests {
             "'", "\"", "[", "]", "{", "}", "(", ",", ":", "=", "+=", ";", "#", "\n", "\\", "\\x0", "u'", "True", "None", "-", "0",
             "9999999999", "target=", "tap:", "\u{301}", "!",
         ]
+        var accepted = 0
 
         for round in 0..<400 {
             var bytes = original
@@ -118,10 +119,12 @@ struct HostileTests {
             }
 
             guard let first = try? DomainConfigurationText.parse(bytes: bytes, file: name) else { continue }
+            accepted += 1
             let again = try? DomainConfigurationText.parse(first.canonicalText(), file: name)
 
             #expect(again?.settings == first.settings, "seed \(seed), round \(round)")
             #expect(!first.summaryText().isEmpty)
         }
+        if Samples.accepted.contains(name) { #expect(accepted > 0, "seed \(seed)") }
     }
 }

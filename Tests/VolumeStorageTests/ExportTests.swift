@@ -78,7 +78,10 @@ struct ExportTests {
 
     @Test("tar reads the length of an image of more than 8 GiB")
     func writesLargeLengths() throws {
-        guard case .export(_, _, let recipe) = try operation(.ova, []) else { return }
+        guard case .export(_, _, let recipe) = try operation(.ova, []) else {
+            Issue.record("the operation is not an export")
+            return
+        }
         let header = PackageLayout(recipe.hardware, sizes: [], seconds: 0).header(ofImage: 0, bytes: 9 << 30)
         try Data(header).write(to: URL(filePath: scene.path("exports/large")))
 

@@ -65,8 +65,10 @@ struct VolumeRouteTests {
     @Test("each route that changes something refuses an invalid idempotency key before it does anything else")
     func checksKeyEverywhere() async throws {
         let scene = try await Scene()
+        let routes = PoolAPI.routes.filter { $0.method != "GET" && $0.access != .everyone }
+        try #require(routes.count > 0)
 
-        for route in PoolAPI.routes where route.method != "GET" && route.access != .everyone {
+        for route in routes {
             let path = route.pattern.replacing(#/\{[a-z.]+\}/#, with: "1")
             let answer = try await scene.send(route.method, path, headers: ["Idempotency-Key": "again"])
             #expect(answer.problem?.whole.contains("Idempotency-Key") == true, "\(route.method) \(path)")
