@@ -63,7 +63,8 @@ struct ServerShutdownTests {
 
         let cuts = (0...1_300).filter { scene.look(at: $0, domains).contains { $0.hasPrefix("cutPower") } }
 
-        #expect(cuts.count == 10 && cuts[0] == 120 && cuts[9] <= 1_201 && cuts[9] - cuts[8] >= 110)
+        // Each order begins at the look after the last cut. The remaining orders share the loss of that second.
+        #expect(cuts == [120, 241, 362, 483, 604, 724, 844, 964, 1_083, 1_200])
     }
 
     @Test("the longest evacuation and the time of the guests fit into systemd's limit for a shutdown, with minutes for the other units")

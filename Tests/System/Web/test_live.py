@@ -117,11 +117,13 @@ def test_the_first_page_has_the_facts_and_each_figure_leads_to_its_field(tab, po
 def test_the_small_charts_and_the_list_show_the_real_use(tab):
     screen = tab()
     page = screen.open("vms/web01?tab=history")
-    for title, text in (("CPU", r"[1-9]\d* % used"), ("Memory", "GiB"), ("Disk", r"\d [kM]B/s read"), ("Network", r"\d [kM]B/s in")):
+    # A simulated guest uses an eighth of its CPUs. In the text of a chart, no blank separates the title from the figure.
+    for title, text in (("CPU", r"CPU[1-9]\d? % used"), ("Memory", "GiB"), ("Disk", r"\d [kM]B/s read"), ("Network", r"\d [kM]B/s in")):
         expect(page.get_by_role("group", name=f"{title} load")).to_contain_text(re.compile(text), timeout=MEASURED)
     page.get_by_role("link", name="Machines").first.click()
     for name in ("web01", "win2003", "erp-db01", "edge-router", "build-agent-3"):
-        expect(page.get_by_role("row", name=name).locator(".cell-cpu")).to_have_text(re.compile(r"[1-9]\d* %"), timeout=MEASURED)
+        share = page.get_by_role("row", name=name).locator(".cell-cpu")
+        expect(share).to_have_text(re.compile(r"\b([1-9]|1[0-3]) %"), timeout=MEASURED)
     screen.check()
 
 
