@@ -71,7 +71,8 @@ struct LayeringTests {
 
     @Test("only PoolAccess keeps the gateway and the archive of the query port: all other code gets a view for the reader's rights")
     func readsThroughViews() throws {
-        let sources = try Self.sources("Sources/Services/APIServer")
+        let modules = ["APIServer", "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing"]
+        let sources = try modules.flatMap { try Self.sources("Sources/Services/\($0)") }
         let keepers = sources.filter { source in
             source.lines.contains { line in
                 line.contains(#/\b(let|var) \w+: .*(PoolGateway|PoolArchive|PoolSpan)/#)
@@ -79,7 +80,7 @@ struct LayeringTests {
         }
 
         #expect(sources.count > 50)
-        #expect(keepers.map(\.path) == ["Sources/Services/APIServer/PoolAccess.swift"])
+        #expect(keepers.map(\.path) == ["Sources/Services/PoolRequests/PoolAccess.swift"])
     }
 
     @Test("Core reads no clock, draws no random number, and waits for nothing")

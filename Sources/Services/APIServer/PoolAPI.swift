@@ -8,7 +8,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 package import OpenSSLTransport
 package import PoolModel
-import PoolRequests
+package import PoolRequests
 package import WebPages
 
 /// The query port without its network: it turns requests into replies. The handlers of the resources share its parts.

@@ -1,9 +1,9 @@
 import APIDocuments
 import AgentPorts
 import FoundationEssentials
-import MachineDrafts
-import PoolModel
-import PoolRequests
+package import MachineDrafts
+package import PoolModel
+package import PoolRequests
 import PoolStateMachine
 import PoolViews
 import VMConfigFile
@@ -33,7 +33,7 @@ package struct DescribedObject: Sendable {
     /// - Parameters:
     ///   - group: the group of an object whose own group does not exist in this pool.
     ///   - present: gets the new objects.
-    package static func all(
+    static func all(
         in repository: Repository, _ files: [StoredFile], _ texts: [String: String], for group: GroupReference?, _ state: PoolView,
         _ present: inout OracleRepository.Present
     ) -> [DescribedObject] {

@@ -59,7 +59,8 @@ package struct PastMachine: Sendable {
     package func settings() throws(APIRefusal) -> DomainSettings { try configuration(withDisksAt: try copies().map(state.path)).settings }
 
     /// - Parameter withMemory: nil restores the memory if the snapshot has it.
-    package func rollback(keeping kept: SnapshotDefinition, withMemory: Bool?, _ review: HypervisorReview) throws(APIRefusal) -> RollbackDefinition
+    package func rollback(keeping kept: SnapshotDefinition, withMemory: Bool?, _ review: HypervisorReview) throws(APIRefusal)
+        -> RollbackDefinition
     {
         let restoresMemory = withMemory ?? (snapshot.memory != nil)
         guard !restoresMemory || snapshot.memory != nil && missingPaths.isEmpty else {

@@ -60,7 +60,8 @@ package struct APIRefusal: Error, Hashable, Sendable {
         .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headTimeout)).",
         remedy: "Check the network connection, then try again.")
 
-    package static let bodyIncomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", remedy: "Send the request again.")
+    package static let bodyIncomplete = APIRefusal(
+        .badRequest, cause: "The request's body is incomplete.", remedy: "Send the request again.")
 
     package static let bodyTooSlow = APIRefusal(
         .tooSlow, cause: "The request's body did not arrive within \(SentenceText.span(APILimits.bodyTimeout)).",

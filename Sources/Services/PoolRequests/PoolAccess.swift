@@ -7,7 +7,7 @@ package import PoolStateMachine
 
 /// The query port's only access to the pool.
 ///
-/// The gateway and the archive are private here. So the rest of the module never gets the pool's state, but only a `PoolView` for the
+/// The gateway and the archive are private here. So the code for requests never gets the pool's state, but only a `PoolView` for the
 /// reader of the answer.
 package struct PoolAccess: Sendable {
     private let gateway: any PoolGateway

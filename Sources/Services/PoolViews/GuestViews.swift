@@ -11,7 +11,9 @@ extension MachineDocument {
     /// - Parameters:
     ///   - written: the interfaces of the vm.cfg. Empty if it cannot be read.
     ///   - devices: the names of its disks.
-    package mutating func addGuest(of machine: VirtualMachine, _ written: [InterfaceConfiguration], devices: [String] = [], _ state: PoolView) {
+    package mutating func addGuest(
+        of machine: VirtualMachine, _ written: [InterfaceConfiguration], devices: [String] = [], _ state: PoolView
+    ) {
         var found: [String] = []
         firewall = machine.firewall.map(\.description)
         interfaces = []

@@ -10,13 +10,14 @@ package struct ServerOutlook: Sendable {
     package let server: Server
     package let state: PoolView
     package let master: ServerID?
+    package let voters: [ServerID]
 
-    package init(server: Server, state: PoolView, master: ServerID?) {
+    package init(server: Server, state: PoolView, master: ServerID?, voters: [ServerID]) {
         self.server = server
         self.state = state
         self.master = master
+        self.voters = voters
     }
-    package let voters: [ServerID]
 
     /// The server with its machines, ordered by name.
     package var document: ServerDocument {

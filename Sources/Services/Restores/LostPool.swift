@@ -26,7 +26,9 @@ package enum LostObject: Sendable {
     ///   - pool: the description of the lost pool, with its backup. Nil if the target has none.
     ///   - backups: all backups of the target.
     ///   - own: the identifier of the pool that is filled.
-    package static func all(of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?) -> [LostObject] {
+    package static func all(of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?)
+        -> [LostObject]
+    {
         let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
         // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
         func rank(_ one: RestoreSource) -> (Int, Int64) {

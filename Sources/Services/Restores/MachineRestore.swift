@@ -41,7 +41,9 @@ package struct MachineRestore {
     /// - Parameters:
     ///   - name: asks for a copy with this name.
     ///   - mustBeOriginal: never makes a copy. Of two requests at once, the pool then refuses the second one.
-    package mutating func newMachine(named name: VirtualMachineName?, group: GroupReference?, by caller: Caller, mustBeOriginal: Bool = false)
+    package mutating func newMachine(
+        named name: VirtualMachineName?, group: GroupReference?, by caller: Caller, mustBeOriginal: Bool = false
+    )
         throws(APIRefusal) -> PoolCommand
     {
         let former = try MachineReading.name(source.backup.subject.name)
@@ -255,7 +257,8 @@ package struct MachineRestore {
     }
 
     /// The copy has only the disks of the backup. It has no interface and no device of a server.
-    package mutating func test(of machine: VirtualMachine, _ probe: RestoreProbe, group: GroupReference?) throws(APIRefusal) -> PoolCommand {
+    package mutating func test(of machine: VirtualMachine, _ probe: RestoreProbe, group: GroupReference?) throws(APIRefusal) -> PoolCommand
+    {
         try requireDisks()
         // A user does not see all names, so a number would not make this one unique.
         let name = try MachineReading.name(

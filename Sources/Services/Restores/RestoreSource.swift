@@ -63,7 +63,8 @@ package struct RestoreSource: Sendable {
 
     // MARK: Reading
 
-    package func read<Saved: Decodable>(_ type: Saved.Type, from file: String, through backups: (any BackupPort)?) async throws(APIRefusal) -> Saved
+    package func read<Saved: Decodable>(_ type: Saved.Type, from file: String, through backups: (any BackupPort)?) async throws(APIRefusal)
+        -> Saved
     {
         guard let backups, let access = await backups.access(to: target) else {
             throw APIRefusal(PoolRefusal(.backupNotFound, .restoreRequestInvalid))

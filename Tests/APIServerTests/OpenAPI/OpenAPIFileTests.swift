@@ -8,7 +8,7 @@ import Testing
 struct OpenAPIFileTests {
     private static let root = (0..<4).reduce(URL(filePath: #filePath).absoluteURL) { url, _ in url.deletingLastPathComponent() }
 
-    @Test("is the document that the program serves; `make openapi` updates it")
+    @Test("is the document that the program serves; `make generate` updates it")
     func isCurrent() async throws {
         let file = Self.root.appending(path: "docs/reference/openapi.json")
         let answer = try await Scene().send("GET", "/openapi.json", as: nil)
@@ -19,7 +19,7 @@ struct OpenAPIFileTests {
 
         // A failure does not print the texts, because each has a megabyte.
         let isEqual = kept == Data(served.utf8)
-        #expect(isEqual, "Run `make openapi`, and review the changes of docs/reference/openapi.json.")
+        #expect(isEqual, "Run `make generate`, and review the changes of docs/reference/openapi.json.")
     }
 
     /// Indents the outer levels. Each field, parameter and response is then one line in a diff.

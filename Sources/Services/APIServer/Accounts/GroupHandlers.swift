@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -72,7 +73,8 @@ struct GroupHandlers: Handlers {
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         let machine = request.parameter("name")
         return try await writes.write(.machine(try References.machine(request), .assign(owner: owner, group: group)), for: request) {
-            state, _ throws(APIRefusal) in api.review.completeDocument(of: try state.machine(atPath: machine), state, usable: request.usable)
+            state, _ throws(APIRefusal) in
+            api.review.completeDocument(of: try state.machine(atPath: machine), state, usable: request.usable)
         }
     }
 

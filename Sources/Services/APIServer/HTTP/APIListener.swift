@@ -7,7 +7,7 @@ import NIOCore
 import NIOPosix
 package import OpenSSLTransport
 package import PoolModel
-import PoolRequests
+package import PoolRequests
 package import WebPages
 
 /// The address and the certificates of the query port.

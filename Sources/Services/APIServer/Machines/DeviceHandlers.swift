@@ -5,6 +5,7 @@ import MachineDrafts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// The requests for disks, CDs and interfaces of virtual machines.

@@ -1,9 +1,11 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import MachineDrafts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The operations on a virtual machine, and its lock.
 struct MachineActionHandlers: Handlers {

@@ -181,7 +181,7 @@ extension NewDisk {
 
 extension PoolView {
     /// The task that makes the new disks of a machine. Nil if they are complete.
-    fileprivate func taskMakingDisks(of machine: VirtualMachine) -> TaskID? {
+    func taskMakingDisks(of machine: VirtualMachine) -> TaskID? {
         volumes(of: machine).lazy.compactMap { volume in if case .making(let task) = volume.state { task } else { nil } }.first
     }
 }

@@ -5,6 +5,7 @@ import APIDocuments
 import PoolModel
 import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// Uploads with tus 1.0. The server that works on the job receives the bytes, and all others name it. For a browser they
 /// pass the request on.

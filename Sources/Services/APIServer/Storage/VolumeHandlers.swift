@@ -22,7 +22,9 @@ struct VolumeHandlers: Handlers {
 
     func listVolumes(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<VolumeDocument>> {
         let page = try ListPage(request) { VolumeName($0) }
-        let kind = try request.query["kind"].map { (word) throws(APIRefusal) in try VolumeReading.volumeKind(word, among: VolumeKind.allCases) }
+        let kind = try request.query["kind"].map { (word) throws(APIRefusal) in
+            try VolumeReading.volumeKind(word, among: VolumeKind.allCases)
+        }
         return try await reads.answerAside(request) { (state, _) throws(APIRefusal) in
             let repository = try request.query["repository"].map { (name) throws(APIRefusal) in try state.repository(atPath: name).id }
             let machine = try request.query["vm"].map { (name) throws(APIRefusal) in try state.machine(atPath: name) }

@@ -5,6 +5,7 @@ import ConsoleStreams
 import PoolModel
 import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The text console, the display and the console log of a virtual machine.
 struct ConsoleHandlers: Handlers {
