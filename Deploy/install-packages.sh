@@ -17,24 +17,22 @@ case $purpose in
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
     packages+=(fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
-  # For `make test-backup`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
+  # For `make test-all SUITES=backup-targets`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
-  # For `make test-web-types`.
-  types) packages=(node-typescript python3) ;;
-  # For `make test-ansible`.
+  # For `make test-all SUITES=ansible`.
   ansible) packages=(ansible-core python3) ;;
-  # For `make test-model`. Spin writes a C program for each check.
+  # For `make test-all SUITES=model`. Spin writes a C program for each check.
   model) packages=(spin gcc libc6-dev) ;;
   # For `make package`. mmdebstrap fetches the Xen headers of the other release.
   package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap "${firmware[@]}") ;;
   firmware) packages=("${firmware[@]}") ;;
-  # For `make test-xen-uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
+  # For `make test-all SUITES=uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
   uefi) packages=("${firmware[@]}" grub-efi-amd64-bin mtools fdisk xorriso qemu-utils) ;;
   # For Tests/System/Server. grub-pc-bin has only files: it does not change how this computer boots.
   servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
-  # For `make test-cloud-init`.
+  # For `make test-all SUITES=cloud-init`.
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime gcc libc6-dev) ;;
@@ -44,13 +42,13 @@ case $purpose in
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
   # For Tests/System/Chaos, which gives each server a network namespace.
   chaos) packages=(python3 iproute2 nftables util-linux) ;;
-  # For programs that install-schemathesis.sh takes from PyPI.
-  python) packages=(python3-venv) ;;
+  # For the scripts that run the tests, and for programs that they take from PyPI.
+  python) packages=(python3 python3-venv) ;;
   # For Tests/System/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
-  # reads the QR code of a second factor, and oathtool makes its codes.
-  browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools) ;;
+  # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
+  browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package firmware uefi servers cloud-init laboratory benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages ansible model package firmware uefi servers cloud-init laboratory benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

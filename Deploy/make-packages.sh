@@ -4,6 +4,7 @@
 #   make-packages.sh PROGRAM RELEASE FOLDER     RELEASE is 12 or 13; the program must be built with the Xen headers of that release
 #
 # BUILD is the second part of the version. By default it is the number of commits, so that apt takes a later build as an upgrade.
+# WITHOUT_FIRMWARE=1 leaves the UEFI firmware out. Such a package is only for tests.
 set -euo pipefail
 program=$(realpath "${1:?PROGRAM}") release=${2:?RELEASE} folder=$(realpath -m "${3:?FOLDER}")
 cd "$(dirname "$0")/.."
@@ -49,7 +50,7 @@ common_files() {
 server_files() {
   for unit in ovm-agent ovm-guests ovm-lease-holder; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
   put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
-  Deploy/make-firmware.sh "$root/usr/lib/ovm/uefi.fd"
+  [ -n "${WITHOUT_FIRMWARE:-}" ] || Deploy/make-firmware.sh "$root/usr/lib/ovm/uefi.fd"
   # The firmware begins with an ELF header, so lintian takes it for a program.
   echo 'ovm: statically-linked-binary [usr/lib/ovm/uefi.fd]' | put usr/share/lintian/overrides/ovm
   # After 55-dm.rules, and before the rules that read its flags.

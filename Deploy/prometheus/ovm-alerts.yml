@@ -1,7 +1,8 @@
 # The alerts of one pool. ovm.yml collects its metrics under the job name "ovm".
 #
 # Each server reports the whole pool. A server that is cut off reports an old state, and would hide its own failure. So alerts about the
-# pool use only the reports of servers that know a Server Pool Master (ovm_raft_has_master). `make test-alerts` tests these rules.
+# pool use only the reports of servers that know a Server Pool Master (ovm_raft_has_master). `make test-all SUITES=alerts` tests these
+# rules.
 groups:
   - name: ovm
     rules:

@@ -19,7 +19,18 @@ python3 -m pip download --quiet --retries 1 --timeout 20 --disable-pip-version-c
 for wheel in *.whl; do python3 -m zipfile -e "$wheel" wheels; done
 
 # apt checks the signature of the packages. They are unpacked here and not installed.
-apt-get download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+# The versions are those of Debian 12. Another release gets that list from its own mirror, and apt's own lists do not change.
+set --
+if ! apt-cache show novnc=1:1.3.0-1 2>/dev/null | grep -q '^Filename'; then
+  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Identifier: Packages' | grep -m1 '/debian/$') ||
+    { echo "apt knows no mirror of Debian. Add one to its sources, then run: make pages" >&2; exit 1; }
+  mkdir -p lists/partial
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror bookworm main" > sources.list
+  set -- -o "Dir::Etc::SourceList=$draft/sources.list" -o Dir::Etc::SourceParts=/nonexistent -o "Dir::State::Lists=$draft/lists" \
+    -o "Dir::Cache=$draft" -o APT::Sandbox::User=root
+  apt-get "$@" update -q > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+fi
+apt-get "$@" download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
 echo '5ff8b8c93c1c6cc911e01bfa77d12d4098e1904f738a996040c8095e02492ebb  novnc_1%3a1.3.0-1_all.deb' | sha256sum --check --quiet
 echo '2c71d3d71236e0902f8d5662d22bfeb3b1d7baf4b8345bb11c24ef67e5e97df6  node-qrcode-generator_1.4.4+dfsg-3_all.deb' |
   sha256sum --check --quiet

@@ -30,7 +30,7 @@ private final class Server {
     }
 }
 
-@Suite("Backups on servers", .serialized, .enabled(if: !Server.programs.isEmpty, "SFTP and S3 need `make test-backup`."))
+@Suite("Backups on servers", .serialized, .enabled(if: !Server.programs.isEmpty, "SFTP and S3 need `make test-all SUITES=backup-targets`."))
 struct ServerTargetTests {
     @Test("SFTP works with the right keys only, and reports a full and a dead server")
     func usesSFTP() async throws {

@@ -29,13 +29,13 @@ final class ProgramScene {
         let errors: String
     }
 
-    /// The path of the program that was built with the tests.
+    /// The path of the program: the variable OVM, or else the program that was built with the tests.
     static var executable: String {
         get throws {
             let bundle = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
-            let candidates = [
-                bundle.appending(path: "ovm").path, LayoutRoot.path + "/.build/debug/ovm",
-            ]
+            let candidates =
+                ProcessInfo.processInfo.environment["OVM"].map { [$0] }
+                ?? [bundle.appending(path: "ovm").path, LayoutRoot.path + "/.build/debug/ovm"]
             return try #require(candidates.first { FileManager.default.isExecutableFile(atPath: $0) })
         }
     }

@@ -7,7 +7,7 @@ import Testing
 /// Tests/System/CloudInit/test.sh puts keys and user data into this folder, and boots a guest with each image.
 private let folder = ProcessInfo.processInfo.environment["OVM_GUEST_SEEDS"]
 
-@Test("the images for `make test-cloud-init` are written", .enabled(if: folder != nil))
+@Test("the images for `make test-all SUITES=cloud-init` are written", .enabled(if: folder != nil))
 func writeGuestSeeds() async throws {
     let folder = try #require(folder)
     func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: URL(filePath: "\(folder)/\(name)"))) }

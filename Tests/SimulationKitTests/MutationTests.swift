@@ -125,7 +125,7 @@ private enum Repository {
     private static let lock = NSLock()
 }
 
-/// `make test-model` checks the model itself, which takes minutes.
+/// `make test-all SUITES=model` checks the model itself, which takes minutes.
 @Suite("The model of fencing is in step with the code") struct FencingModelTests {
     private let model: String
     private let verdicts: [[String]]

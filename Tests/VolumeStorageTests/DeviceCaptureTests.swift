@@ -11,7 +11,7 @@ private func install(_ script: String, at path: String) {
     chmod(path, 0o700)
 }
 
-/// These tests have stand-ins for the programs. `make test-backup-xen` has the real device mapper.
+/// These tests have stand-ins for the programs. `make test-all SUITES=backup-xen` has the real device mapper.
 @Suite("Captures with the device mapper")
 struct DeviceCaptureTests {
     private static func delta(_ lines: String) -> String {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# install-glewlwyd.sh FOLDER: unpacks Glewlwyd, a provider of OpenID Connect, into FOLDER, unless it is there. `make test-api` uses it.
-# The files come from Debian packages, which are not installed. So nothing starts on this machine, and nothing else changes.
+# install-glewlwyd.sh FOLDER: unpacks Glewlwyd, a provider of OpenID Connect, into FOLDER, unless it is there. `make test-all SUITES=api`
+# uses it. The files come from Debian packages, which are not installed. So nothing starts on this machine, and nothing else changes.
 set -euo pipefail
 
 folder=$(realpath -m "$1")

@@ -19,7 +19,7 @@ query=$(field 'pool["servers"][0]["query"]')
 OVM_TOKEN=$(field 'pool["token"]')
 export OVM_TOKEN
 
-echo "seed $seed (SEED=$seed make test-api repeats it)"
+echo "seed $seed (SEED=$seed make test-all SUITES=api repeats it)"
 cd "$folder"
 status=0
 timeout "$patience" "$schemathesis" --config-file "$here/schemathesis.toml" run "https://$query/openapi.json" \

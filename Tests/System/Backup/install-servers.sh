@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# install-servers.sh FOLDER: puts the servers for `make test-backup` into FOLDER, unless they are there. Nothing starts, and nothing else changes.
-# sshd comes from Debian. Debian has no S3 server with object lock, so MinIO comes from conda-forge, with rclone and the restic of Debian 13.
+# install-servers.sh FOLDER: puts the servers for `make test-all SUITES=backup-targets` into FOLDER, unless they are there. Nothing starts,
+# and nothing else changes. sshd comes from Debian. Debian has no S3 server with object lock, so MinIO comes from conda-forge, with rclone
+# and the restic of Debian 13.
 set -euo pipefail
 
 mkdir -p "$1"

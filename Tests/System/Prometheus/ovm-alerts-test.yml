@@ -1,4 +1,4 @@
-# Tests of ovm-alerts.yml. `make test-alerts` runs them with promtool. Each test lists all alerts that fire.
+# Tests of ovm-alerts.yml. `make test-all SUITES=alerts` runs them with promtool. Each test lists all alerts that fire.
 rule_files: [../../../Deploy/prometheus/ovm-alerts.yml]
 evaluation_interval: 15s
 

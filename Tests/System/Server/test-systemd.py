@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The quick test of the package: the agent under its own units, with real systemd in a container and a simulated Xen. Needs root.
 
-    test-unit.py FOLDER RELEASE     FOLDER has the packages of this release of Debian
+    test-systemd.py FOLDER RELEASE     FOLDER has the packages of this release of Debian
 """
 
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Visits every screen of a pool with long names. As a program, it writes their pictures as contact sheets: `make contact-sheets`."""
+"""Visits every screen of a pool with long names. As a program, it writes their pictures as contact sheets: `make pictures`."""
 import argparse
 import base64
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes the pictures of the README: `make screenshots`."""
+"""Takes the pictures of the README: `make pictures`."""
 import os
 import subprocess
 import tempfile

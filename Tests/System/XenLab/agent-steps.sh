@@ -22,7 +22,7 @@ failures=0
 server=1
 
 skip() {
-  not_tested "$*"
+  echo "Xen is not tested: $*"
   rm -rf "$work"
   exit 77
 }

@@ -30,12 +30,6 @@ MTU=${MTU:-60000}
 
 mkdir -p "$RUN" "$SHARE"
 
-# not_tested REASON: reports that the tests on Xen cannot run here. `make test` prints the file OVM_NOT_TESTED at its end.
-not_tested() {
-  echo "Xen is not tested: $*"
-  [ -z "${OVM_NOT_TESTED:-}" ] || echo "Xen: $*" >> "$OVM_NOT_TESTED"
-}
-
 refuse() {
   echo "$*" >&2
   exit 2

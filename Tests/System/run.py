@@ -1,0 +1,162 @@
+#!/usr/bin/env python3
+"""The command `make test`: builds for debugging, and runs the lint, all Swift tests and all browser tests.
+
+    run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
+
+It prints one line for each suite, and each failure in full. The whole output of each suite is in .build/test.
+With OVM=PROGRAM, the end-to-end tests and the browser tests use that program.
+"""
+import os
+import re
+import shutil
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from commands import ROOT, Commands, clock
+
+LOGS = ROOT / ".build/test"
+TESTS = ".build/debug/ovmPackageTests.xctest --testing-library swift-testing"
+PYTEST = ".build/web/bin/pytest -q -rfEs --durations=10 -p no:cacheprovider Tests/System/Web"
+# These tests only compute. They get the time that the others leave, so that no agent of a test has to wait for them.
+COMPUTING = ["SimulationKitTests", "PoolStateMachineTests", "RaftCoreTests", "AgentCoreTests", "VMConfigFileTests", "PlacementTests",
+             "WireFormatTests", "LeasesTests", "PoolModelTests", "PoolMessagesTests", "TidyTests"]
+# These belong to the suites backup-targets and cloud-init of `make test-all`.
+ELSEWHERE = "--skip ServerTargetTests --skip writeGuestSeeds"
+# Only a command that hangs reaches this limit.
+LIMIT_SECONDS = 3600
+PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")
+
+
+class Report:
+    """Runs suites, and prints their results."""
+
+    def __init__(self, wanted):
+        self.wanted = wanted
+        self.commands = Commands()
+        self.lock = threading.Lock()
+        self.failed = []
+        self.skipped = []
+
+    def wants(self, name):
+        return not self.wanted or name in self.wanted
+
+    def run(self, name, *commands, is_computing=False, at_once=1, has_tests=False):
+        """Runs the commands of one suite. Returns whether all have succeeded."""
+        began = time.monotonic()
+
+        def run_one(number):
+            log = LOGS / (f"{name}.log" if len(commands) == 1 else f"{name}-{number + 1}.log")
+            status = self.commands.run(commands[number], log, LIMIT_SECONDS, niceness=15 if is_computing else 0)
+            return status, log.read_text(errors="replace")
+
+        with ThreadPoolExecutor(at_once) as workers:
+            results = list(workers.map(run_one, range(len(commands))))
+        counts = [count_tests(output) for _, output in results]
+        # A filter that matches nothing, or a test that ends its process, must not look like a success.
+        failures = [(status, output) for (status, output), count in zip(results, counts) if status != 0 or (has_tests and count == 0)]
+        with self.lock:
+            if self.commands.is_stopped:
+                return False
+            tests = f"{sum(counts):5} tests" if has_tests else ""
+            print(f"{'FAIL' if failures else 'ok':4}  {name:26}{clock(time.monotonic() - began):>7} {tests}".rstrip())
+            for status, output in failures:
+                print_failure(status, output)
+            if failures:
+                self.failed.append(name)
+            for _, output in results:
+                self.skipped += [f"{name}: {line}" for line in re.findall(r"(?m)^(?:➜|SKIPPED) (.*)", output)]
+        return not failures
+
+
+def count_tests(output):
+    """The number of tests in the last line of Swift Testing, pytest or unittest."""
+    swift = re.findall(r"(?m)^(?:. Test run with|Ran) (\d+) test", output)
+    return sum(map(int, swift or re.findall(r"\b(\d+) (?:passed|failed)\b(?=.* in [\d.]+s)", output)))
+
+
+def print_failure(status, output):
+    lines = output.splitlines()
+    shown = [line for line in lines if not PROGRESS.match(line)]
+    if status not in (0, 1):
+        shown += [line for line in lines if line.startswith("◇ ")][-1:] + [f"The command ended with status {status}."]
+    for line in shown or ["The command ran no test."]:
+        print(f"      | {line}")
+
+
+def swift_tests(pattern):
+    return f"{TESTS} --no-parallel --filter '^{pattern}' {ELSEWHERE}"
+
+
+def end_to_end_commands():
+    """One command for each type of EndToEndTests. These tests mostly wait for programs, so several types can run at once."""
+    names = subprocess.run(f"{TESTS} --list-tests", shell=True, cwd=ROOT, check=True, capture_output=True, text=True).stdout
+    return [swift_tests(rf"EndToEndTests\.{name}\b") for name in sorted(set(re.findall(r"(?m)^EndToEndTests\.(\w+)", names)))]
+
+
+def run_suites(report, modules, small, browser):
+    if not report.run("packages", "make --no-print-directory test-tools"):
+        return
+    if not report.run("build", "make --no-print-directory program"):
+        return
+    cores = len(os.sched_getaffinity(0))
+    with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(max(1, cores // 2)) as waiting:
+        # The browser needs only the program, so it runs while the tests are compiled.
+        runs = [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
+        modules = [name for name in modules if report.wants(name)]
+        if modules and report.run("build-tests", "make --no-print-directory test-program", is_computing=True):
+            for name in COMPUTING:
+                if name in modules:
+                    runs.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
+            for name in modules:
+                if name == "EndToEndTests":
+                    runs.append(screen.submit(report.run, name, *end_to_end_commands(), at_once=cores + 1, has_tests=True))
+                elif name not in COMPUTING:
+                    runs.append(waiting.submit(report.run, name, swift_tests(rf"{name}\."), has_tests=True))
+        runs += [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
+        for run in runs:
+            run.result()
+
+
+def main(wanted):
+    modules = sorted(folder.name for folder in (ROOT / "Tests").glob("*Tests"))
+    small = {
+        "lint": "swift format lint --strict -r Sources Tests Package.swift",
+        "web-types": "Sources/WebUI/types/generate.py && tsc --project Sources/WebUI",
+        "chaos-judge": "python3 Tests/System/Chaos/test_judge.py",
+        "test-runners": "python3 Tests/System/test_runners.py",
+    }
+    browser = {"browser": PYTEST}
+    names = [*small, *browser, *modules]
+    if unknown := [name for name in wanted if name not in names]:
+        sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
+    if wanted:
+        print("The build comes first. It takes up to 20 minutes on two cores after a change of Core.")
+    elif (ROOT / ".build/debug/ovmPackageTests.xctest").exists():
+        print("This takes about 10 minutes on two cores, and the time to build your changes.")
+    else:
+        print(f"This takes about {15 if (ROOT / '.build/debug/ovm').exists() else 25} minutes on two cores, and twice as long on slow ones.")
+
+    shutil.rmtree(LOGS, ignore_errors=True)
+    LOGS.mkdir(parents=True)
+    os.environ.setdefault("OVM", str(ROOT / ".build/debug/ovm"))
+    began = time.monotonic()
+    report = Report(wanted)
+    run_suites(report, modules, small, browser)
+
+    if report.commands.is_stopped:
+        sys.exit("The tests were interrupted.")
+    for line in report.skipped:
+        print(f"Not run here: {line}")
+    took = clock(time.monotonic() - began)
+    if report.failed:
+        again = " ".join(name for name in report.failed if name in names)
+        sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: make test SUITES='{again}'")
+    print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
+
+
+if __name__ == "__main__":
+    sys.stdout.reconfigure(line_buffering=True)
+    main(sys.argv[1:])

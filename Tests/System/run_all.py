@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""The command `make test-all`: runs the suites of suites.toml, and writes their results to docs/reference/tested.md.
+
+    run_all.py                  all suites that have not passed yet with the present files
+    run_all.py SUITE...         these suites, also if they have passed
+    run_all.py --show SUITE...  the same with their output on the terminal; tested.md does not change
+"""
+import fcntl
+import hashlib
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+import tomllib
+
+from commands import ROOT, TIMED_OUT, Commands, clock
+
+PAGE = ROOT / "docs/reference/tested.md"
+LOGS = ROOT / ".build/test-all"
+# The suites that have run, each with the digest of the files and its result.
+PROGRESS = LOGS / "progress.json"
+# The exit status of a script that cannot run on this computer.
+CANNOT_RUN = 77
+PASSED = "passed"
+HEAD = """# What was tested
+
+`make test-all` writes this page. Each line is the last run of one suite, with the release build. A commit with `+` had uncommitted changes.
+The time is in minutes and seconds, without the release build.
+
+No suite uses real hardware. "On Xen" means real Xen 4.17 in emulated servers, unless the line names another release.
+The [limits](limits.md#what-no-suite-tries) name what no suite tries.
+
+| suite | what it proves | commit | result | time |
+|---|---|---|---|---|
+"""
+
+
+def git(*arguments):
+    return subprocess.run(["git", *arguments], cwd=ROOT, check=True, capture_output=True, text=True).stdout
+
+
+def present_files():
+    """Returns a digest of all files that a suite could use, and the name of their commit. The page of the results does not count."""
+    others = ["--", ".", f":!{PAGE.relative_to(ROOT)}"]
+    digest = hashlib.sha256()
+    for name in sorted(set(git("ls-files", "-z", "--cached", "--others", "--exclude-standard", *others).split("\0"))):
+        if (ROOT / name).is_file():
+            digest.update(name.encode() + hashlib.sha256((ROOT / name).read_bytes()).digest())
+    return digest.hexdigest(), git("rev-parse", "--short=8", "HEAD").strip() + ("+" if git("status", "--porcelain", *others) else "")
+
+
+def read_progress():
+    return json.loads(PROGRESS.read_text()) if PROGRESS.exists() else {}
+
+
+def remaining(suites, digest):
+    """The suites that have not run with these files, and then those that have failed."""
+    results = {name: result for name, (files, result) in read_progress().items() if files == digest}
+    return [name for name in suites if name not in results] + [name for name in suites if results.get(name, PASSED) != PASSED]
+
+
+def replace(path, text):
+    draft = LOGS / "draft"
+    draft.write_text(text)
+    draft.replace(path)
+
+
+def record(suites, name, digest, commit, result, seconds):
+    """Changes the line of one suite. The other lines keep their commit and their result."""
+    with open(LOGS / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        rows = dict(re.findall(r"(?m)^\| `([\w-]+)` \| [^|]* \| (.*) \|$", PAGE.read_text() if PAGE.exists() else ""))
+        rows[name] = f"{commit} | {result if result == PASSED else f'**{result}**'} | {clock(seconds)}"
+        lines = [f"| `{each}` | {suite['proves']} | {rows.get(each, '- | **never run** | -')} |\n" for each, suite in suites.items()]
+        replace(PAGE, HEAD + "".join(lines))
+        replace(PROGRESS, json.dumps(read_progress() | {name: [digest, result]}))
+
+
+class Runner:
+    """Prepares and runs suites. Each target of make is built once."""
+
+    def __init__(self, is_shown):
+        self.is_shown = is_shown
+        self.commands = Commands()
+        self.built = {}
+
+    def run(self, name, suite):
+        """Returns the result, its seconds, and the file with the output that explains it."""
+        for target in suite.get("needs", ["release"]):
+            log = LOGS / f"make-{target}.log"
+            if target not in self.built:
+                print(f"Building: make {target}")
+                self.built[target] = self.command(f"make --no-print-directory {target}", log, minutes=60) == 0
+            if not self.built[target]:
+                return "could not run", 0, log
+        log = LOGS / f"{name}.log"
+        installs = [f"Deploy/install-packages.sh {purpose}" for purpose in suite.get("packages", [])]
+        if "laboratory" in suite.get("packages", []):
+            installs.append("Tests/System/XenLab/build-image.sh")
+        if installs and self.command("\n".join(installs), log, minutes=10) != 0:
+            return "could not run", 0, log
+        began = time.monotonic()
+        status = self.command(suite["run"], log, suite["minutes"])
+        result = {0: PASSED, CANNOT_RUN: "could not run", TIMED_OUT: "timed out"}.get(status, "failed")
+        return result, time.monotonic() - began, log
+
+    def command(self, script, log, minutes):
+        # Only a command that hangs reaches this limit, also on a slow computer.
+        return self.commands.run(script, None if self.is_shown else log, 3600 + 5 * 60 * minutes)
+
+
+def main(arguments):
+    suites = tomllib.loads((ROOT / "Tests/System/suites.toml").read_text())
+    wanted = [name for name in arguments if name != "--show"]
+    if unknown := [name for name in wanted if name not in suites]:
+        sys.exit(f"There is no suite {unknown[0]}. Run `make test-all SUITES=NAME` with one of: {' '.join(suites)}")
+    LOGS.mkdir(parents=True, exist_ok=True)
+    os.environ["OVM"] = str(ROOT / ".build/release/ovm")
+    # The results belong to the files from which the program is built, also if somebody commits meanwhile.
+    digest, commit = present_files()
+    names = wanted or remaining(suites, digest)
+    if not names:
+        print("All suites have passed with the present files. To run one again: make test-all SUITES=NAME")
+        return
+    print(f"To run: {' '.join(names)}")
+    print(f"This takes about {sum(suites[name]['minutes'] for name in names)} minutes on two cores, and the time for the builds.")
+
+    runner = Runner(is_shown="--show" in arguments)
+    failed = []
+    for name in names:
+        result, seconds, log = runner.run(name, suites[name])
+        if runner.commands.is_stopped:
+            sys.exit(f"The suite {name} was interrupted. `make test-all` goes on with it.")
+        print(f"{'ok' if result == PASSED else 'FAIL':4}  {name:16}{clock(seconds):>7}  {result}")
+        if result != PASSED:
+            failed.append(name)
+        if runner.is_shown:
+            continue
+        record(suites, name, digest, commit, result, seconds)
+        if result != PASSED:
+            for line in [*log.read_text(errors="replace").splitlines()[-40:], f"The whole output is in {log.relative_to(ROOT)}."]:
+                print(f"      | {line}")
+    if failed:
+        sys.exit(f"Not passed: {', '.join(failed)}. After a fix, run: make test-all SUITES='{' '.join(failed)}'")
+
+
+if __name__ == "__main__":
+    sys.stdout.reconfigure(line_buffering=True)
+    main(sys.argv[1:])

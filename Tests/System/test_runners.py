@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""A runner that calls a failure green would hide every other test. So these tests plant failures in a small repository."""
+import contextlib
+import io
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import run
+
+
+class AllSuites(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in "Tests/System", "docs/reference", ".build":
+            (self.root / folder).mkdir(parents=True)
+        for name in "run_all.py", "commands.py":
+            shutil.copy(Path(__file__).parent / name, self.root / "Tests/System")
+        (self.root / ".gitignore").write_text(".build\n__pycache__\n")
+        (self.root / "Makefile").write_text("good:\nbroken:\n\tfalse\n")
+        subprocess.run("git init -q && git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m a", shell=True,
+                       cwd=self.root, check=True)
+
+    def define(self, needs="good", **scripts):
+        text = "".join(f"[{name}]\nproves = 'A fact.'\nminutes = 1\nneeds = ['{needs}']\nrun = '''echo {name} >>.build/ran\n{script}'''\n"
+                       for name, script in scripts.items())
+        (self.root / "Tests/System/suites.toml").write_text(text)
+
+    def run_all(self, *names):
+        """Returns the exit status, the suites that ran, and the results on the page."""
+        ran = self.root / ".build/ran"
+        ran.write_text("")
+        status = subprocess.run([self.root / "Tests/System/run_all.py", *names], capture_output=True).returncode
+        rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| \**([a-z ]+?)\** \| [-\d:]+ \|$", (self.root / "docs/reference/tested.md").read_text())
+        return status, ran.read_text().split(), dict(rows)
+
+    def test_only_a_suite_that_ran_well_is_a_success(self):
+        self.define(a="true", b="exit 77", c="false | cat\ntrue")
+        self.assertEqual(self.run_all(), (1, ["a", "b", "c"], {"a": "passed", "b": "could not run", "c": "failed"}))
+        self.assertEqual(self.run_all("b")[0], 1)
+
+    def test_no_suite_runs_after_a_failed_build(self):
+        self.define(needs="broken", a="true")
+        self.assertEqual(self.run_all(), (1, [], {"a": "could not run"}))
+
+    def test_it_goes_on_after_an_interruption(self):
+        self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; }", c="true")
+        self.assertEqual(self.run_all(), (1, ["a", "b"], {"a": "passed", "b": "never run", "c": "never run"}))
+        self.assertEqual(self.run_all(), (0, ["b", "c"], {"a": "passed", "b": "passed", "c": "passed"}))
+        self.assertEqual(self.run_all()[:2], (0, []))
+
+    def test_a_changed_file_makes_all_suites_due(self):
+        self.define(a="true", b="true")
+        self.run_all()
+        (self.root / "new.swift").write_text("")
+        self.assertEqual(self.run_all("b"), (0, ["b"], {"a": "passed", "b": "passed"}))
+        self.assertEqual(self.run_all()[:2], (0, ["a"]))
+
+
+class OneSuite(unittest.TestCase):
+    def result(self, *commands):
+        run.LOGS = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            return run.Report([]).run("a", *commands, has_tests=True), output.getvalue()
+
+    def test_a_success_has_one_line(self):
+        has_passed, output = self.result("echo noise; echo '✔ Test run with 3 tests in 1 suite passed'", "echo '4 passed in 0.1s'")
+        self.assertTrue(has_passed)
+        self.assertRegex(output, r"\Aok .* 7 tests\n\Z")
+
+    def test_a_suite_without_a_test_fails(self):
+        self.assertFalse(self.result("echo '✔ Test run with 0 tests in 0 suites passed'")[0])
+
+    def test_a_crash_names_the_test(self):
+        has_passed, output = self.result("echo '◇ Test first started.'; echo '◇ Test second started.'; kill -ABRT $$")
+        self.assertFalse(has_passed)
+        self.assertIn("second", output)
+
+
+if __name__ == "__main__":
+    unittest.main()
