@@ -5,6 +5,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("Accounts, their tokens and groups")
 struct AccountRouteTests {

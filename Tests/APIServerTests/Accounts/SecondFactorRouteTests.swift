@@ -7,6 +7,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("The second factor")
 struct SecondFactorRouteTests {

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("Limits for clients")
 struct LimitTests {

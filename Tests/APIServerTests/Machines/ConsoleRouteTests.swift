@@ -8,6 +8,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("Requests for consoles")
 struct ConsoleRouteTests {

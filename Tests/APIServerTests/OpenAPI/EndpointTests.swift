@@ -3,6 +3,7 @@ import APIDocuments
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("The declaration of an endpoint")
 struct EndpointTests {

@@ -7,6 +7,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 @Suite("The documented problems are those of the service")
 struct OpenAPIProblemTests {

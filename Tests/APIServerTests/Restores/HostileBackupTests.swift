@@ -5,6 +5,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import MachineDrafts
 @testable import PoolRequests
 @testable import Restores
 

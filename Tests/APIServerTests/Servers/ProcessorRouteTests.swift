@@ -6,6 +6,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolViews
 
 @Suite("The CPUs of servers")
 struct ProcessorRouteTests {
