@@ -38,6 +38,8 @@ case $purpose in
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime gcc libc6-dev) ;;
+  # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
+  debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;
   # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup) ;;
@@ -50,7 +52,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package firmware uefi servers cloud-init laboratory benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages types ansible model package firmware uefi servers cloud-init laboratory debian-guest benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

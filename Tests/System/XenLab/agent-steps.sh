@@ -186,8 +186,11 @@ slow_down() {
   local timing="\"timing\": {\"heartbeatMilliseconds\": $HEARTBEAT, \"electionMilliseconds\": $ELECTION},"
   in_dom0 "-$1" "sed -i '1s/^{/{$timing/' /var/lib/ovm/agent.json; grep -q electionMilliseconds /var/lib/ovm/agent.json"
 }
-# free_clocks: lets the wall clocks of the servers fall behind. With SLOWDOWN they would jump, and libxl takes a jump for a timeout.
-free_clocks() { local id; for id in $servers; do [ "$SLOWDOWN" = 1 ] || in_dom0 "-$id" 'kill $(pidof lab-clock) || true'; done; }
+# free_clocks: lets the wall clocks of the servers fall behind. With SLOWDOWN or ICOUNT they would jump, and libxl takes that for a timeout.
+free_clocks() {
+  local id
+  for id in $servers; do [ "$SLOWDOWN$ICOUNT" = 1 ] || in_dom0 "-$id" 'kill $(pidof lab-clock) || true'; done
+}
 # found: creates a pool on server 1. The client on this machine can reach the pool's query port.
 found() {
   in_dom0 -1 "truncate -s 8M /disk/pv.img

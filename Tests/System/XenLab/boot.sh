@@ -77,6 +77,7 @@ start() {
   local initrd=$IMAGE/dom0.cpio
   [ "$HVM" != 1 ] || initrd=$IMAGE/dom0-hvm.cpio
   [ "$TOOLS" != 1 ] || initrd=$IMAGE/dom0-tools.cpio
+  [ "$PYGRUB" != 1 ] || initrd=$IMAGE/dom0-pygrub.cpio
   [ "$SYSTEMD" != 1 ] || initrd=$IMAGE/dom0-systemd.cpio
   # Disable the scrubbing of memory and the protection against speculation, because they are slow in emulation.
   local xen="console=com1 com1=115200,8n1 loglvl=warning guest_loglvl=warning bootscrub=0 spec-ctrl=no xpti=0 pv-l1tf=0"
@@ -93,10 +94,13 @@ start() {
     clock=(env "LD_PRELOAD=$library" "FAKETIME=+0 x$(LC_ALL=C awk -v factor="$SLOWDOWN" 'BEGIN { print 1 / factor }')" NO_FAKE_STAT=1)
   fi
 
+  local threads=multi counting=()
+  [ -z "$ICOUNT" ] || threads=single counting=(-icount "shift=$ICOUNT")
+
   # cache=unsafe skips flushes. Written data survives the end of QEMU, and the tests need no more.
   date +%s.%N > "$own.started"
   timeout --kill-after=10 "$LIFE" "${clock[@]}" qemu-system-x86_64 -name "xen$id" -pidfile "$own.pid" \
-    -accel "tcg,thread=multi,tb-size=${TRANSLATION_CACHE:-256}" -cpu "$cpu" -smp "$CPUS" -m "$MEMORY" -rtc base=utc \
+    -accel "tcg,thread=$threads,tb-size=${TRANSLATION_CACHE:-256}" "${counting[@]}" -cpu "$cpu" -smp "$CPUS" -m "$MEMORY" -rtc base=utc \
     -nodefaults -no-user-config -display none -vga none -no-reboot \
     -kernel "$IMAGE/xen" -append "$xen" -initrd "$IMAGE/vmlinux $dom0,$initrd" \
     -serial "file:$own.log" -monitor "unix:$own.monitor,server=on,wait=off" \

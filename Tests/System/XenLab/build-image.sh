@@ -9,6 +9,7 @@
 #   vmlinuz          the same kernel as in Debian's package, for HVM
 #   dom0.cpio        Domain-0; dom0-hvm.cpio also has the device model and the firmware, and dom0-systemd.cpio systemd
 #   dom0-tools.cpio  dom0-hvm.cpio with the programs for backups and for disks that move
+#   dom0-pygrub.cpio dom0-tools.cpio with Python and pygrub
 #   guest.cpio.gz    the ramdisk of the tiny guest; see Guest/init. guest-agent.cpio.gz also has qemu-ga and ext4
 #   guest-wire.cpio.gz  the tiny guest with Guest/wire.c and a driver for an emulated card
 set -euo pipefail
@@ -17,9 +18,9 @@ set -euo pipefail
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
-  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap)
+  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap python3.11-minimal libpython3.11-stdlib)
 # Dependencies that only installation scripts need. The image uses no file of them.
-unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
+unwanted='^(python3|python3-.*|libpython3-.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
 say() { echo "[$(date +%T)] $*"; }
 
@@ -127,7 +128,7 @@ copy() {
 }
 library() {
   local folder
-  for folder in /usr/lib/x86_64-linux-gnu /usr/lib /usr/lib64 /usr/lib/x86_64-linux-gnu/systemd; do
+  for folder in /usr/lib/x86_64-linux-gnu /usr/lib /usr/lib64 /usr/lib/x86_64-linux-gnu/systemd $xen/lib/x86_64-linux-gnu; do
     if [ -e "$root$folder/$1" ]; then copy "$folder/$1"; return; fi
   done
   refuse "No package has the library $1."
@@ -253,6 +254,20 @@ mkdir -p "$into/usr/lib/x86_64-linux-gnu"
 ln -s ../bin/busybox "$into/usr/sbin/modprobe"
 (cd "$into" && find usr/lib -type f) | while read -r file; do [ ! -e "$dom0/$file" ] && [ ! -e "$work/hvm/$file" ] || rm "$into/$file"; done
 { cat "$out/dom0-hvm.cpio"; pack; } > "$out/dom0-tools.cpio"
+
+# ---- Python and pygrub, as a fourth part
+
+into=$work/pygrub
+python=/usr/lib/python3.11
+for file in /usr/bin/python3.11 $xen/bin/pygrub "$root"$xen/lib/{python/{xenfsimage*.so,grub/*.py},*/xenfsimage/ext2fs-lib/fsimage.so} \
+  "$root"$python/lib-dynload/{_ctypes,_curses,resource}.*; do
+  copy "${file#"$root"}"
+done
+ln -s python3.11 "$into/usr/bin/python3"
+cp -a "$root"$python/{*.py,collections,ctypes,curses,encodings,importlib,logging,re,urllib} "$into$python/"
+# Compiling is slow in emulation. Python ignores these files if this machine has another version.
+python3 -m compileall -q --invalidation-mode unchecked-hash "$into$python" "$into$xen/lib/python" >/dev/null || true
+{ cat "$out/dom0-tools.cpio"; pack; } > "$out/dom0-pygrub.cpio"
 
 # ---- systemd, as another second part. systemd has only these targets, and the units that a test adds.
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Networks, the filters of guests and cloud-init on two emulated servers.
+# Networks and the filters of guests on two emulated servers.
 #
-#   networks.sh PROGRAM [PART...]     the parts are filter, cloud and hvm; all by default. The part cloud needs root.
+#   networks.sh PROGRAM [PART...]     the parts are filter and hvm; both by default
 #
 # Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
 #
@@ -9,11 +9,9 @@
 # that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
 program=$(realpath "${1:?PROGRAM}")
 parts=${*:2}
-servers="1 2 3"
-export SAN=1 TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
-. "$(dirname "$0")/agent-steps.sh"
-# The third server is no member of the pool. It is the workstation of the part cloud.
 servers="1 2"
+export TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
+. "$(dirname "$0")/agent-steps.sh"
 RAMDISK=/img/guest-wire.cpio.gz
 
 wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
@@ -62,15 +60,9 @@ leaks() { inside "$1" 'until [ $(grep forged.*eth0.eth0 /tmp/got | busybox sort 
 # echoes: the only TCP connection from `one` to the forger still carries lines in both directions.
 echoes() { inside one 'lines() { sed -n \$= /tmp/echoes; }; a=$(lines); until [ 0$(lines) -gt $((a + 1)) ]; do sleep 1; done; lines'; }
 
-if wants cloud; then
-  needs "the image of Debian with cloud-init" '../CloudInit/build-image.sh 12 | tail -1 | tee "$work/image"
-    [ -e "$(cat "$work/image")/disk.raw" ]'
-  cloud=$(cat "$work/image")
-fi
-needs "two servers boot" 'rm -f "$RUN/san1.disk"; [ -z "${cloud:-}" ] || cp --sparse=always "$cloud/disk.raw" "$RUN/san1.disk"
-  for id in $servers; do ./boot.sh erase $id; ./boot.sh start $id; done; for id in $servers; do ./boot.sh wait $id; done; free_clocks'
+needs "two servers boot" './boot.sh up 2; free_clocks'
 needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done'
-needs "a pool is created" 'in_dom0 -1 "find_san 1"; in_dom0 -2 "find_san 1"; found; start_agent 1'
+needs "a pool is created" 'found; start_agent 1'
 needs "a VLAN is created" 'pool network create shop --vlan 20 --range 10.0.20.50-250/24 --gateway 10.0.20.1'
 needs "a second server joins, and gets it" 'joins 2; ready shop 2'
 pool_file
@@ -141,30 +133,6 @@ if wants filter; then
   step "a network in use is not deleted" 'refuses one network rm db'
   step "the guests are removed" 'pool vm stop one two --force --yes; for name in one two; do pool vm rm $name --yes; done
     pool network rm open; pool network rm db'
-fi
-
-if wants cloud; then
-  servers="1 2 3"
-  needs "a workstation joins the VLAN" './boot.sh erase 3; SAN=0 ./boot.sh start 3; ./boot.sh wait 3; servers=3 free_clocks
-    ssh-keygen -q -t ed25519 -N "" -f "$work/key"; cp "$work/key" "$cloud/vmlinuz" "$cloud/initrd.img" "$SHARE/"
-    for id in 1 2; do in_dom0 -$id "cp /host/vmlinuz /host/initrd.img /disk/"; done
-    in_dom0 -3 "ip link add link xenbr0 name office up mtu 1500 type vlan id 20; ip addr add 10.0.20.1/24 dev office
-      mkdir -m 700 .ssh; cp /host/key .ssh/id_ed25519; chmod 600 .ssh/id_ed25519; rm /host/key
-      printf \"%s\\n\" \"StrictHostKeyChecking accept-new\" \"BatchMode yes\" \"ConnectTimeout 60\" > .ssh/config"'
-  printf '%s\n' 'name = "web"' 'type = "pvh"' 'memory = 512' 'kernel = "/disk/vmlinuz"' 'ramdisk = "/disk/initrd.img"' \
-    "extra = \"$(cat "$cloud/cmdline") console=hvc0\"" 'disk = ["phy:/dev/sda,xvda,w"]' 'vif = ["bridge=shop"]' > "$work/web.cfg"
-  needs "Debian starts with cloud-init" 'pool vm create -f "$work/web.cfg" --ssh-key "$work/key.pub" --start | tee "$work/created"
-    grep -o "ssh ovm@10\.0\.20\.[0-9]*$" "$work/created" | tee "$work/login"; [ -s "$work/login" ]'
-  login=$(cat "$work/login")
-  # A boot takes many minutes here.
-  needs "ssh logs in with the printed command" 'until_true $((4 * PATIENCE)) "in_dom0 -3 \"ping -c1 -w5 ${login#*@} && $login true\""
-    in_dom0 -3 "$login \"hostname; ip -o -4 addr; ip route; sudo id -un\"" | xargs | tee "$work/facts"
-    grep -q "^web .* ${login#*@}/24 .*default via 10.0.20.1 .* root$" "$work/facts"; echo "$login"'
-  step "ssh logs in after a migration" 'boot="$login cat /proc/sys/kernel/random/boot_id"; before=$(in_dom0 -3 "$boot")
-    migrates web $(other $(place web)); [ "$(in_dom0 -3 "$boot")" = "$before" ]
-    in_dom0 -3 "$login sudo dd if=/dev/xvdz bs=2048 skip=16 count=1 iflag=direct | grep -a -o cidata"'
-  step "Debian is removed" 'pool vm stop web --force; pool vm rm web --yes; ./boot.sh down 3'
-  servers="1 2"
 fi
 
 if wants hvm; then

@@ -14,11 +14,13 @@ DOM0_MEMORY=${DOM0_MEMORY:-384} # MiB of Domain-0.
 CPUS=${CPUS:-1}                # One emulated CPU is faster than two.
 HVM=${HVM:-0}                  # 1: include the device model and firmware for HVM.
 TOOLS=${TOOLS:-0}              # 1: the same, and restic, thin_delta and the programs for NBD. Domain-0 then needs 768 MiB.
+PYGRUB=${PYGRUB:-0}            # 1: the same as TOOLS, and Python with pygrub.
 SYSTEMD=${SYSTEMD:-0}          # 1: systemd is the first process of Domain-0. Not together with HVM.
 DISK=${DISK:-2048}             # MiB of a server's own disk, as a sparse file.
 SPARE=${SPARE:-0}              # MiB of one more disk, which is empty; 0 for none.
 SAN=${SAN:-0}                  # The number of SCSI disks that all servers share, at most 9.
 SLOWDOWN=${SLOWDOWN:-1}        # One second of an emulated server takes this many real seconds. Its CPU is then as many times faster.
+ICOUNT=${ICOUNT:-}             # N: the clock counts instructions, and each takes 2^N ns. Empty for the real clock. Needs CPUS=1.
 LIFE=${LIFE:-3600}             # Seconds after which an emulated server is stopped in any case.
 TIMEOUT=${TIMEOUT:-180}        # Seconds to wait for a server, or for a command in it.
 
