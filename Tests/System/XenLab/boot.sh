@@ -94,12 +94,15 @@ start() {
     clock=(env "LD_PRELOAD=$library" "FAKETIME=+0 x$(LC_ALL=C awk -v factor="$SLOWDOWN" 'BEGIN { print 1 / factor }')" NO_FAKE_STAT=1)
   fi
 
-  local threads=multi counting=()
-  [ -z "$ICOUNT" ] || threads=single counting=(-icount "shift=$ICOUNT")
+  local qemu=qemu-system-x86_64 threads=multi counting=()
+  if [ -n "$ICOUNT" ]; then
+    qemu=$(python3 "$lab/fix-qemu.py" "$OVM_XEN_LAB/qemu")
+    threads=single counting=(-icount "shift=$ICOUNT")
+  fi
 
   # cache=unsafe skips flushes. Written data survives the end of QEMU, and the tests need no more.
   date +%s.%N > "$own.started"
-  timeout --kill-after=10 "$LIFE" "${clock[@]}" qemu-system-x86_64 -name "xen$id" -pidfile "$own.pid" \
+  timeout --kill-after=10 "$LIFE" "${clock[@]}" "$qemu" -name "xen$id" -pidfile "$own.pid" \
     -accel "tcg,thread=$threads,tb-size=${TRANSLATION_CACHE:-256}" "${counting[@]}" -cpu "$cpu" -smp "$CPUS" -m "$MEMORY" -rtc base=utc \
     -nodefaults -no-user-config -display none -vga none -no-reboot \
     -kernel "$IMAGE/xen" -append "$xen" -initrd "$IMAGE/vmlinux $dom0,$initrd" \

@@ -119,7 +119,7 @@ fi
 
 if wants hvm; then
   needs "HVM: the image becomes a template" 'template debian12'
-  needs "HVM: a machine is created and starts" 'creates shop debian12 --start'
+  needs "HVM: a machine is created and starts" 'creates shop debian12 --memory 256M --start'
   lives shop HVM
 fi
 
