@@ -20,7 +20,7 @@ struct BootTests {
         #expect(plan.boot.kernel == image.rawValue && plan.boot.bootloader == nil && plan.warnings.isEmpty)
     }
 
-    @Test("pygrub stays, and libxl finds it in any release", arguments: ["pygrub", "/usr/bin/pygrub", "/usr/lib/xen-4.17/bin/pygrub"])
+    @Test("pygrub stays, under its path in any release", arguments: ["pygrub", "/usr/bin/pygrub", "/usr/lib/xen-4.17/bin/pygrub"])
     func keepsPygrub(_ path: String) throws {
         let boot = try plan("bootloader = '\(path)'", .pv).boot
 

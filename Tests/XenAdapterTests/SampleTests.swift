@@ -31,7 +31,7 @@ struct SampleTests {
         let plan = try Scene.samplePlan("xm-pv-pygrub.cfg")
         let printed = try Scene.libxl(plan)
 
-        #expect(printed["c_info"]["type"].text == "pv" && printed["b_info"]["bootloader"].text == "pygrub")
+        #expect(printed["c_info"]["type"].text == "pv" && printed["b_info"]["bootloader"].text == PygrubLauncher.path)
         #expect(printed["b_info"]["cmdline"].text == "console=hvc0 xencons=tty" && printed["b_info"]["kernel"].value == nil)
         #expect(printed["disks"][0]["pdev_path"].text == "/OVS/running_pool/12_web01/System.img")
         #expect(printed["nics"].count == 2)

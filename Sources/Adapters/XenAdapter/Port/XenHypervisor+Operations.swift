@@ -127,6 +127,9 @@ extension XenHypervisor {
             throw XenFailure(what, reason: error.message)
         }
         try prepareDeviceModel(plan, what)
+        do throws(FileFailure) { try PygrubLauncher.install(for: plan.boot.bootloader) } catch {
+            throw XenFailure(what, reason: error.reason)
+        }
         try awaitMemory(for: configuration, what, context)
         // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
         if try !list(context).contains(where: { $0.name == specification.name.text && $0.state != .dying }) {

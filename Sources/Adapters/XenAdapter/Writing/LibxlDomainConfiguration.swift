@@ -86,7 +86,7 @@ package final class LibxlDomainConfiguration {
         pointer.pointee.b_info.kernel = XenMemory.copy(boot.kernel)
         pointer.pointee.b_info.ramdisk = XenMemory.copy(boot.ramdisk)
         pointer.pointee.b_info.cmdline = XenMemory.copy(boot.commandLine)
-        pointer.pointee.b_info.bootloader = XenMemory.copy(boot.bootloader)
+        pointer.pointee.b_info.bootloader = XenMemory.copy(PygrubLauncher.program(for: boot.bootloader))
         pointer.pointee.b_info.bootloader_args = XenMemory.copy(boot.bootloaderArguments)
     }
 
