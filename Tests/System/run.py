@@ -102,7 +102,7 @@ def run_suites(report, modules, small, browser):
     if not report.run("build", "make --no-print-directory program"):
         return
     cores = len(os.sched_getaffinity(0))
-    with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(max(1, cores // 2)) as waiting:
+    with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(cores) as waiting:
         # The browser needs only the program, so it runs while the tests are compiled.
         runs = [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
         modules = [name for name in modules if report.wants(name)]
@@ -110,10 +110,10 @@ def run_suites(report, modules, small, browser):
             for name in COMPUTING:
                 if name in modules:
                     runs.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
+            if "EndToEndTests" in modules:
+                runs.append(waiting.submit(report.run, "EndToEndTests", *end_to_end_commands(), at_once=cores + 1, has_tests=True))
             for name in modules:
-                if name == "EndToEndTests":
-                    runs.append(screen.submit(report.run, name, *end_to_end_commands(), at_once=cores + 1, has_tests=True))
-                elif name not in COMPUTING:
+                if name not in [*COMPUTING, "EndToEndTests"]:
                     runs.append(waiting.submit(report.run, name, swift_tests(rf"{name}\."), has_tests=True))
         runs += [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
         for run in runs:
