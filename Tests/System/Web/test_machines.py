@@ -48,8 +48,11 @@ def test_the_whole_way(browser, pool):
     expect(page.get_by_role("heading", name="Machines")).to_be_visible()
     expect(page.get_by_role("link", name="shop01")).to_have_count(0)
     page.get_by_role("button", name=f"Account {pool.name}").click()
+    screen.check()
     page.get_by_role("menuitem", name="Log out").click()
     expect(page.get_by_role("heading", name="Log in to the pool")).to_be_visible()
+    # The list reads the CPU use now and then. A read that is on its way can arrive after the end of the session.
+    screen.messages[:] = [message for message in screen.messages if not ("status of 401" in message and "/v1/usage/" in message)]
     screen.check()
     context.close()
 

@@ -36,13 +36,14 @@ ATTACK = """async (target) => {
 @pytest.mark.parametrize("origin", ["https://evil.example/", "https://127.0.0.1:9/"])
 def test_a_page_of_another_site_can_do_nothing(tab, pool, origin):
     screen = tab()
-    page = screen.open("vms/web01")
-    expect(page.locator(".state .now .status")).to_have_text("Running")
+    # The page of the machine would open its screen for a picture, and that is an event too.
+    page = screen.open("vms")
+    expect(page.get_by_role("link", name="web01", exact=True)).to_be_visible()
     before = pool.run("event", "ls", "--object", "vm/web01", "-o", "json")
     other = page.context.new_page()
     other.route(f"{origin}**", lambda route: route.fulfill(content_type="text/html", body="<p>Win a prize!"))
     other.goto(origin)
     assert other.evaluate(ATTACK, pool.address) == []
     assert pool.run("event", "ls", "--object", "vm/web01", "-o", "json") == before
-    page.reload()
+    screen.open("vms/web01")
     expect(page.get_by_role("button", name="Stop")).to_be_enabled()
