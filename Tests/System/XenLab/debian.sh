@@ -124,7 +124,7 @@ if wants hvm; then
 fi
 
 if wants pygrub; then
-  needs "pygrub: a PV machine is created" 'template debian12-pvh --type pvh; creates old debian12-pvh --preferred xen1
+  needs "pygrub: a PV machine is created" 'template debian12-pvh --type pvh; creates old debian12-pvh --memory 256M --preferred xen1
     VISUAL="sed -i -e /^type/s/pvh/pv/ -e \"1i bootloader = \\\"pygrub\\\"\"" pool vm edit old
     pool vm show old --config | grep ^bootloader'
   needs "pygrub: it starts" 'in_dom0 "$(declare -f watch_loader); : > /tmp/readers; set +e; watch_loader >/dev/null 2>&1 &"
