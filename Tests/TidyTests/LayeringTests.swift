@@ -10,6 +10,7 @@ struct LayeringTests {
     static func sources(_ folder: String) throws -> [(path: String, lines: [String])] {
         let base = root.appending(path: folder)
         let found = FileManager.default.enumerator(atPath: base.path)?.allObjects.compactMap { $0 as? String } ?? []
+        try #require(found.contains { $0.hasSuffix(".swift") }, "\(folder) has no Swift files")
         return try found.filter { $0.hasSuffix(".swift") && !$0.hasSuffix(".pb.swift") }.sorted().map { name in
             let text = try String(contentsOf: base.appending(path: name), encoding: .utf8)
             return ("\(folder)/\(name)", text.components(separatedBy: "\n"))
@@ -70,7 +71,8 @@ struct LayeringTests {
 
     @Test("only PoolAccess keeps the gateway and the archive of the query port: all other code gets a view for the reader's rights")
     func readsThroughViews() throws {
-        let sources = try Self.sources("Sources/Services/APIServer")
+        let modules = ["APIServer", "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing"]
+        let sources = try modules.flatMap { try Self.sources("Sources/Services/\($0)") }
         let keepers = sources.filter { source in
             source.lines.contains { line in
                 line.contains(#/\b(let|var) \w+: .*(PoolGateway|PoolArchive|PoolSpan)/#)
@@ -78,7 +80,7 @@ struct LayeringTests {
         }
 
         #expect(sources.count > 50)
-        #expect(keepers.map(\.path) == ["Sources/Services/APIServer/PoolAccess.swift"])
+        #expect(keepers.map(\.path) == ["Sources/Services/PoolRequests/PoolAccess.swift"])
     }
 
     @Test("Core reads no clock, draws no random number, and waits for nothing")

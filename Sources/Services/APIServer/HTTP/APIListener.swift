@@ -1,10 +1,13 @@
 package import AgentPorts
 import APIDocuments
+import Balancing
 package import Logging
+package import MachineDrafts
 import NIOCore
 import NIOPosix
 package import OpenSSLTransport
 package import PoolModel
+package import PoolRequests
 package import WebPages
 
 /// The address and the certificates of the query port.
@@ -20,6 +23,7 @@ package struct APIListenerConfiguration: Sendable {
     package let requestsPerSecond: Int
     /// The generation of the pool. Joining servers receive it.
     package let generation: PoolGeneration
+    var timeouts = ConnectionTimeouts()
 
     /// - Precondition: `tls` was created from a `TLSConfiguration.queryServer`, `port` is from 0 to 65535, and `requestsPerSecond` is
     ///   greater than 0.
@@ -95,7 +99,7 @@ package struct APIListener: Sendable {
         if let port = listener.localAddress?.port { portKnown.yield(port) }
         await withDiscardingTaskGroup { group in
             group.addTask { await service.audit.keepReporting() }
-            group.addTask { await AutomaticBalance.run(service) }
+            group.addTask { await AutomaticBalance(service.pool, capacity: service.capacity, clock: service.clock).run() }
             for await connection in connections { group.addTask { await connection.keep() } }
             listener.close(promise: nil)
             group.cancelAll()
@@ -112,8 +116,11 @@ package struct APIListener: Sendable {
         guard let permit = service.rateLimiter.enter(ClientAddress(channel.remoteAddress), at: now, close: { channel.close(promise: nil) })
         else { throw ConnectionRefused() }
         channel.closeFuture.whenComplete { _ in permit.leave() }
-        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting))
-        let connection = OpenConnection(channel: channel, ended: try HTTPConnection.install(on: channel, responder, permit))
+        var limits = TLSLimits()
+        limits.handshakeTimeout = configuration.timeouts.handshake
+        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting, limits: limits))
+        let ended = try HTTPConnection.install(on: channel, responder, permit, timeouts: configuration.timeouts)
+        let connection = OpenConnection(channel: channel, ended: ended)
         if case .terminated = accepted.yield(connection) { throw ConnectionRefused() }
     }
 }

@@ -3,7 +3,9 @@ import AgentPorts
 import APIDocuments
 import ConsoleStreams
 import PoolModel
+import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The text console, the display and the console log of a virtual machine.
 struct ConsoleHandlers: Handlers {
