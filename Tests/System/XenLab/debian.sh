@@ -11,7 +11,9 @@ parts=${*:2}
 servers="1 2 3"
 export PYGRUB=1 MEMORY=1792 DOM0_MEMORY=1024 ICOUNT=${ICOUNT:-2}
 # The clock of a busy server runs much slower than that of an idle one.
-HEARTBEAT=${HEARTBEAT:-2000} ELECTION=${ELECTION:-60000} PATIENCE=${PATIENCE:-1200}
+HEARTBEAT=${HEARTBEAT:-2000} ELECTION=${ELECTION:-60000}
+# With a fifth of a core, the HVM machine needs 40 minutes until its login.
+PATIENCE=${PATIENCE:-2400} BOUND=${BOUND:-14400}
 . "$(dirname "$0")/agent-steps.sh"
 roots+=(--storage-root /nfs)
 
@@ -97,8 +99,8 @@ needs "the image of Debian is built" './build-debian.sh > "$work/image"; du -h "
 needs "three computers boot" 'for id in $servers; do ./boot.sh erase $id; done
   ./boot.sh start 1; ./boot.sh start 2; ICOUNT= SPARE=4096 ./boot.sh start 3
   for id in $servers; do ./boot.sh wait $id; done; servers="1 2" free_clocks'
-needs "the third one serves XFS by NFS" 'in_dom0 -3 "modprobe xfs; mkfs.xfs -q /dev/spare; mkdir /disk/nfs; mount -t xfs /dev/spare /disk/nfs
-    mkdir /disk/nfs/pool; serve_nfs"
+needs "the third one serves XFS by NFS" 'in_dom0 -3 "modprobe xfs; mkfs.xfs -q /dev/spare; mkdir /disk/nfs
+    mount -t xfs /dev/spare /disk/nfs; mkdir /disk/nfs/pool; serve_nfs"
   for id in 1 2; do in_dom0 -$id "mount_nfs 3; modprobe -a tun xen-blkfront"; done'
 needs "it joins the VLAN, with a key" 'ssh-keygen -q -t ed25519 -N "" -f "$work/id_ed25519"; ./copy-in.sh 3 "$work/id_ed25519" /root/.ssh
   in_dom0 -3 "ip link add link xenbr0 name office up mtu 1500 type vlan id 20; ip addr add 10.0.20.1/24 dev office; chown -R 0 .ssh
