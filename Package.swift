@@ -10,7 +10,9 @@ let strict: [SwiftSetting] = [
 ]
 
 /// Compiles a module as a whole in debug builds too. That takes a fifth less time than file by file, and optimised code runs faster.
-let whole: [SwiftSetting] = [.unsafeFlags(["-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))]
+let whole: [SwiftSetting] = [
+    .unsafeFlags(["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"], .when(configuration: .debug))
+]
 
 /// An asynchronous call then runs where its caller runs, which saves changes of the thread. For all modules that work on requests.
 let onCallersThread: [SwiftSetting] = [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]

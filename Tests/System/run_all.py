@@ -125,7 +125,7 @@ def main(arguments):
         print("All suites have passed with the present files. To run one again: make test-all SUITES=NAME")
         return
     print(f"To run: {' '.join(names)}")
-    print(f"This takes about {sum(suites[name]['minutes'] for name in names)} minutes on two cores, and the time for the builds.")
+    print(f"This takes about {sum(suites[name]['minutes'] for name in names)} min on two cores, and the time for the builds.")
 
     runner = Runner(is_shown="--show" in arguments)
     failed = []
