@@ -19,7 +19,7 @@ help:
 
 demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end after its steps)
 	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes less than a minute, or some minutes if the sources changed."; \
-	  else echo "The first build takes about 8 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi
+	  else echo "The first build takes about 10 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi
 	@Deploy/install-packages.sh demo
 	@$(MAKE) --no-print-directory pages-if-possible program
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut --backup $(if $(ONCE),--once)

@@ -4,7 +4,7 @@
 #   make-packages.sh PROGRAM RELEASE FOLDER     RELEASE is 12 or 13; the program must be built with the Xen headers of that release
 #
 # BUILD is the second part of the version. By default it is the number of commits, so that apt takes a later build as an upgrade.
-# WITHOUT_FIRMWARE=1 leaves the UEFI firmware out. Such a package is only for tests.
+# FOR_TESTS=1 packs a debug program of this computer, and leaves the UEFI firmware out.
 set -euo pipefail
 program=$(realpath "${1:?PROGRAM}") release=${2:?RELEASE} folder=$(realpath -m "${3:?FOLDER}")
 cd "$(dirname "$0")/.."
@@ -20,7 +20,13 @@ strip --remove-section=.comment -o "$work/program" "$program"
 # Swift would let the program search its own folder for libraries.
 chrpath --delete "$work/program"
 # The program loads libxl at run time, so dpkg-shlibdeps does not see it. The name in the program decides.
-xen=$(grep -aoE 'libxenlight\.so\.[0-9]+\.[0-9]+' "$work/program" | sort -u)
+if [ -n "${FOR_TESTS:-}" ]; then
+  # A debug program puts that name together at run time.
+  xen=libxenlight.so.$(pkg-config --modversion xenlight | cut -d. -f1,2)
+else
+  xen=$(grep -aoE 'libxenlight\.so\.[0-9]+\.[0-9]+' "$work/program" | sort -u) \
+    || { echo "$program is no release build of ovm. Run: make package" >&2; exit 1; }
+fi
 mkdir "$work/debian"
 touch "$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O program 2>"$work/shlibs.log" | cut -d= -f2-) || { cat "$work/shlibs.log" >&2; exit 1; }
@@ -50,7 +56,7 @@ common_files() {
 server_files() {
   for unit in ovm-agent ovm-guests ovm-lease-holder; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
   put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
-  [ -n "${WITHOUT_FIRMWARE:-}" ] || Deploy/make-firmware.sh "$root/usr/lib/ovm/uefi.fd"
+  [ -n "${FOR_TESTS:-}" ] || Deploy/make-firmware.sh "$root/usr/lib/ovm/uefi.fd"
   # The firmware begins with an ELF header, so lintian takes it for a program.
   echo 'ovm: statically-linked-binary [usr/lib/ovm/uefi.fd]' | put usr/share/lintian/overrides/ovm
   # After 55-dm.rules, and before the rules that read its flags.

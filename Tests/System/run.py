@@ -135,9 +135,9 @@ def main(wanted):
     if wanted:
         print("The build comes first. It takes up to 20 minutes on two cores after a change of Core.")
     elif (ROOT / ".build/debug/ovmPackageTests.xctest").exists():
-        print("This takes about 10 minutes on two cores, and the time to build your changes.")
+        print("This takes about 18 minutes on two cores, and the time to build your changes.")
     else:
-        print(f"This takes about {15 if (ROOT / '.build/debug/ovm').exists() else 25} minutes on two cores, and twice as long on slow ones.")
+        print(f"This takes about {25 if (ROOT / '.build/debug/ovm').exists() else 35} minutes on two cores, and twice as long on slow ones.")
 
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir(parents=True)
