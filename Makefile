@@ -104,6 +104,7 @@ test-program: deps
 	swift build --product ovmPackageTests $(OPTIONS)
 
 test-tools: deps pages
+	@Deploy/install-packages.sh shells
 	@Deploy/install-packages.sh browser
 	@cmp -s Tests/System/Web/requirements.txt .build/web/requirements.txt || { python3 -m venv .build/web \
 	  && .build/web/bin/pip install --quiet -r Tests/System/Web/requirements.txt && cp Tests/System/Web/requirements.txt .build/web; }

@@ -16,7 +16,9 @@ case $purpose in
   # systems. The last ones are for the import of disk images and for backups; servers need them, too.
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
-    packages+=(fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
+    packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
+  # For the tests of the completion and of the manual page. bsdutils has script(1).
+  shells) packages=(zsh fish mandoc groff-base bsdutils) ;;
   # For `make test-all SUITES=backup-targets`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
@@ -50,7 +52,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo backup pages ansible model package firmware uefi servers cloud-init laboratory debian-guest benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible model package firmware uefi servers cloud-init laboratory debian-guest benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

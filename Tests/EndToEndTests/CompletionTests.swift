@@ -60,13 +60,11 @@ struct CompletionTests {
         #expect(checked > 0)
     }
 
-    @Test("zsh and fish complete the pool's names, if they are installed", arguments: ["zsh", "fish"])
+    @Test("zsh and fish complete the pool's names", arguments: ["zsh", "fish"])
     func completesInOthers(shell: String) throws {
         let scene = try ProgramScene()
-        guard let terminal = scene.tool("script"), scene.tool(shell) != nil else {
-            print("\(shell), or script(1), is not installed here: how it completes is not checked")
-            return
-        }
+        let terminal = try #require(scene.tool("script"), "Run Deploy/install-packages.sh shells")
+        try #require(scene.tool(shell) != nil, "Run Deploy/install-packages.sh shells")
         let pool = try scene.beginPool()
         let configuration = "\(scene.folder)/out-vm.cfg"
         try "name = 'web01'\nmemory = 64\n".write(toFile: configuration, atomically: true, encoding: .utf8)
@@ -80,7 +78,7 @@ struct CompletionTests {
         session.end()
     }
 
-    @Test("the scripts and the manual page have no errors for the installed tools")
+    @Test("the scripts and the manual page have no errors for the tools that read them")
     func isReadByShells() throws {
         let scene = try ProgramScene()
         let readers = [
@@ -90,10 +88,7 @@ struct CompletionTests {
         ]
 
         for (reader, arguments) in readers {
-            guard scene.tool(reader[0]) != nil else {
-                print("\(reader[0]) is not installed here: what it would read is not checked")
-                continue
-            }
+            try #require(scene.tool(reader[0]) != nil, "Run Deploy/install-packages.sh shells")
             let file = "\(scene.folder)/text"
             try HelpTests.output(of: arguments).write(toFile: file, atomically: true, encoding: .utf8)
             let outcome = try #require(try scene.runTool(reader + [file]))

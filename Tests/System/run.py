@@ -142,6 +142,7 @@ def main(wanted):
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir(parents=True)
     os.environ.setdefault("OVM", str(ROOT / ".build/debug/ovm"))
+    os.environ["NO_COLOR"] = "1"
     began = time.monotonic()
     report = Report(wanted)
     run_suites(report, modules, small, browser)
