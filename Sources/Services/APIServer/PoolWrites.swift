@@ -69,6 +69,10 @@ final class PoolWrites: Sendable {
             request.commits.noteCommit()
             await audit.recordChange(command, by: principal, at: index, request, in: pool)
             return Written(result: result, index: index, visibility: visibility, warning: warning)
+        case .outcome(.refused(let refusal), _) where [.requestOfEndedSession, .resultForgotten].contains(refusal.message):
+            // The pool has refused only this copy of the command. It no longer knows whether it has applied an earlier one.
+            audit.recordUnknownOutcome(of: command, by: principal, request)
+            throw .outcomeUnknown("The pool has lost the answer for this server, for example because the server was fenced meanwhile.")
         case .outcome(.refused(let refusal), _):
             if let caller { limiter.noteRefusal(of: caller, at: clock.now().monotonic) }
             throw await refused(refusal, by: written.context, command, seenBy: visibility)

@@ -146,6 +146,20 @@ struct AuthenticationTests {
 
 @Suite("Repeated writes and unknown outcomes")
 struct WritingTests {
+    @Test(
+        "a write whose session has ended may have been applied, so it gets 504 and no refusal",
+        arguments: [PoolRefusal(.staleSession, .requestOfEndedSession), PoolRefusal(.alreadyAnswered, .resultForgotten)])
+    func doubtsForgottenWrites(refusal: PoolRefusal) async throws {
+        let scene = try await Scene()
+        _ = try await scene.createMachine()
+
+        await scene.gateway.answerWrites(with: .outcome(.refused(refusal), index: LogIndex(9)))
+        let answer = try await scene.send("POST", "/v1/vms/web01/start")
+
+        #expect(answer.status == 504)
+        #expect(answer.problem?.type == "urn:ovm:problem:outcome-unknown")
+    }
+
     @Test("a write without a master gets 503, and one with an unknown outcome gets 504")
     func outcomes() async throws {
         let scene = try await Scene()
