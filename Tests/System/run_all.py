@@ -12,6 +12,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import time
 import tomllib
 
@@ -92,7 +93,7 @@ class Runner:
             log = LOGS / f"make-{target}.log"
             if target not in self.built:
                 print(f"Building: make {target}")
-                self.built[target] = self.command(f"make --no-print-directory {target}", log, minutes=60) == 0
+                self.built[target] = self.build(target, log)
             if not self.built[target]:
                 return "could not run", 0, log
         log = LOGS / f"{name}.log"
@@ -106,6 +107,12 @@ class Runner:
         result = {0: PASSED, CANNOT_RUN: "could not run", TIMED_OUT: "timed out"}.get(status, "failed")
         return result, time.monotonic() - began, log
 
+    def build(self, target, log):
+        script = f"make --no-print-directory {target}"
+        if target == "release":
+            script += '\ncp -p .build/release/ovm "$OVM"'
+        return self.command(script, log, minutes=60) == 0
+
     def command(self, script, log, minutes):
         # Only a command that hangs reaches this limit, also on a slow computer.
         return self.commands.run(script, None if self.is_shown else log, 3600 + 5 * 60 * minutes)
@@ -117,7 +124,10 @@ def main(arguments):
     if unknown := [name for name in wanted if name not in suites]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test-all SUITES=NAME` with one of: {' '.join(suites)}")
     LOGS.mkdir(parents=True, exist_ok=True)
-    os.environ["OVM"] = str(ROOT / ".build/release/ovm")
+    # The suites get a copy of the program, so a build during the run does not change it.
+    copy = tempfile.TemporaryDirectory(prefix="ovm-program-")
+    os.chmod(copy.name, 0o755)
+    os.environ["OVM"] = f"{copy.name}/ovm"
     # The results belong to the files from which the program is built, also if somebody commits meanwhile.
     digest, commit = present_files()
     names = wanted or remaining(suites, digest)
