@@ -54,6 +54,9 @@ prepare() {
     # Only TCP needs this module, and it would bring OpenSSL in.
     change $file '/Hash2DxeCrypto.inf/d'
   done
+  # The disk driver expects 260 bytes, but its command INQUIRY can ask only for 255. The driver of the SCSI controller takes the shorter
+  # answer for an error, and then finds no disk.
+  change MdeModulePkg/Bus/Scsi/ScsiDiskDxe/ScsiDisk.c 's|(InquiryDataLength += )sizeof \(EFI_SCSI_SUPPORTED_VPD_PAGES_VPD_PAGE\)|\1255|'
   # Each interrupt writes the unchanged register CR8 back. The laboratory's emulator crashes on that if another interrupt waits.
   change UefiCpuPkg/Library/CpuExceptionHandlerLib/X64/ExceptionHandlerAsm.nasm '/mov +cr8, rax/d'
 }
