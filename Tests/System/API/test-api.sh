@@ -2,6 +2,12 @@
 # test-api.sh OVM SCHEMATHESIS [SEED]: runs all checks of schemathesis against the query port of a pool with one server.
 set -euo pipefail
 
+# Random requests name hosts, and the pool then contacts them. So the test has a network of its own, with loopback only.
+if [ -z "${OVM_OWN_NETWORK:-}" ]; then
+  OVM_OWN_NETWORK=1 exec unshare --net "$0" "$@"
+fi
+ip link set lo up
+
 ovm=$1
 schemathesis=$2
 seed=${3:-$RANDOM}
@@ -22,9 +28,10 @@ export OVM_TOKEN
 echo "seed $seed (SEED=$seed make test-all SUITES=api repeats it)"
 cd "$folder"
 status=0
+# Some requests replace the pool's certificates, so the client accepts any. Benchmarks measure the time of an answer.
 timeout "$patience" "$schemathesis" --config-file "$here/schemathesis.toml" run "https://$query/openapi.json" \
-  --tls-verify "$folder/p/alpha/certificates/authority.pem" --checks all --seed "$seed" --max-examples "$examples" \
-  --generation-database none --request-timeout 20 --no-color || status=$?
+  --tls-verify false --checks all --exclude-checks max_response_time --seed "$seed" --max-examples "$examples" \
+  --generation-database none --request-timeout 120 --no-color || status=$?
 [ "$status" -ne 124 ] || echo "The test took longer than $patience s. Raise PATIENCE or lower EXAMPLES." >&2
 if [ -n "${KEEP_LOG:-}" ]; then cp "$folder/p/alpha/agent.log" "$KEEP_LOG"; fi
 exit "$status"
