@@ -213,8 +213,9 @@ class Host(Server):
         self.port = free_port()
         # XenLab/boot.sh explains the CPU and the large frames. The host powers off instead of a reboot, so that the test sees its disk.
         # With -icount, each instruction takes 2 ns of the host's time. Otherwise Xen's scripts would exceed libxl's limit of 40 s.
+        qemu = run(HERE / "../XenLab/fix-qemu.py", self.disk.parent / "qemu").strip()
         self.process = subprocess.Popen(
-            ["qemu-system-x86_64", "-accel", "tcg,tb-size=512", "-icount", "shift=1", "-m", "2560", "-nodefaults", "-display", "none", "-no-reboot",
+            [qemu, "-accel", "tcg,tb-size=512", "-icount", "shift=1", "-m", "2560", "-nodefaults", "-display", "none", "-no-reboot",
              "-cpu", "qemu64,+svm,+npt,+ssse3,+sse4.1,+sse4.2,+popcnt,-smap,+aes,+pclmulqdq",
              "-serial", f"file:{self.log}", "-kernel", image("loader"), "-device", "virtio-rng-pci",
              "-drive", f"file={self.disk},format=raw,if=virtio,cache=unsafe",

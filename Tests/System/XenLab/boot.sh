@@ -94,9 +94,9 @@ start() {
     clock=(env "LD_PRELOAD=$library" "FAKETIME=+0 x$(LC_ALL=C awk -v factor="$SLOWDOWN" 'BEGIN { print 1 / factor }')" NO_FAKE_STAT=1)
   fi
 
-  local qemu=qemu-system-x86_64 threads=multi counting=()
+  local qemu threads=multi counting=()
+  qemu=$(python3 "$lab/fix-qemu.py" "$OVM_XEN_LAB/qemu")
   if [ -n "$ICOUNT" ]; then
-    qemu=$(python3 "$lab/fix-qemu.py" "$OVM_XEN_LAB/qemu")
     threads=single counting=(-icount "shift=$ICOUNT")
   fi
 

@@ -3,10 +3,12 @@
 
 When Xen injects an interrupt, QEMU's helper_vmrun delivers it, but also stores its number in `exception_index`. If QEMU next leaves its
 loop for a timer, it delivers the interrupt again, even if the guest has disabled interrupts. Linux then crashes in `error_entry`. With
--icount that can happen in any boot of a real system.
+-icount that can happen in any boot of a real system. With the real clock it is rare.
 
-The copy lacks this one store. A build of QEMU from its source would take longer than the tests.
+The copy lacks this one store. A build of QEMU from its source would take longer than the tests. The script knows only QEMU 7.2 of
+Debian 12. For another release it prints the path of the original.
 """
+import contextlib
 import os
 import re
 import shutil
@@ -16,6 +18,9 @@ import sys
 from pathlib import Path
 
 original = Path(shutil.which("qemu-system-x86_64")).resolve()
+if "version 7.2." not in subprocess.check_output([original, "--version"], text=True):
+    print(original)
+    sys.exit()
 copy = Path(sys.argv[1]) / "bin" / original.name
 code = bytearray(original.read_bytes())
 # In this program, the address of a function is also its position in the file.
@@ -47,7 +52,7 @@ copy.parent.mkdir(parents=True, exist_ok=True)
 # QEMU looks for its modules and its firmware beside its own folder.
 for name in ("lib", "share"):
     link = copy.parent.parent / name
-    if not link.is_symlink():
+    with contextlib.suppress(FileExistsError):
         link.symlink_to(original.parent.parent / name)
 # Another server may be running the former copy.
 new = copy.with_suffix(f".{os.getpid()}")
