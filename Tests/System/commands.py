@@ -6,6 +6,8 @@ import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+# The exit status of a script that cannot run on this computer.
+CANNOT_RUN = 77
 # The exit status of a command that has reached its time limit, as with timeout(1).
 TIMED_OUT = 124
 # The time that a suite gets to stop its servers after a signal.

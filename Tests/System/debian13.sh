@@ -28,7 +28,7 @@ mkdir former
 pivot_root . former
 cd /ovm
 hash -r
-unset OVM
+unset OVM SUITES MAKEFLAGS
 export PATH=$swift:/usr/sbin:/usr/bin
 update-ca-certificates >/dev/null
 make demo ONCE=1

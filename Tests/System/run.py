@@ -4,8 +4,9 @@
     run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
 
 It prints one line for each suite, and each failure in full. The whole output of each suite is in .build/test.
-With OVM=PROGRAM, the end-to-end tests and the browser tests use that program.
+With OVM=PROGRAM, the end-to-end tests and the browser tests use that program. With NO_SKIPS=1, a skipped test gives exit status 77.
 """
+import fcntl
 import os
 import re
 import shutil
@@ -15,7 +16,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from commands import ROOT, Commands, clock
+from commands import CANNOT_RUN, ROOT, Commands, clock
 
 LOGS = ROOT / ".build/test"
 TESTS = ".build/debug/ovmPackageTests.xctest --testing-library swift-testing"
@@ -93,7 +94,11 @@ def swift_tests(pattern):
 def end_to_end_commands():
     """One command for each type of EndToEndTests. These tests mostly wait for programs, so several types can run at once."""
     names = subprocess.run(f"{TESTS} --list-tests", shell=True, cwd=ROOT, check=True, capture_output=True, text=True).stdout
-    return [swift_tests(rf"EndToEndTests\.{name}\b") for name in sorted(set(re.findall(r"(?m)^EndToEndTests\.(\w+)", names)))]
+    types = set(re.findall(r"(?m)^EndToEndTests\.(\w*)", names))
+    # A name in backticks has no word at its start. One command for all tests leaves none out.
+    if not types or "" in types:
+        return [swift_tests(r"EndToEndTests\.")]
+    return [swift_tests(rf"EndToEndTests\.{name}\b") for name in sorted(types)]
 
 
 def run_suites(report, modules, small, browser):
@@ -139,6 +144,12 @@ def main(wanted):
     else:
         print(f"This takes about {25 if (ROOT / '.build/debug/ovm').exists() else 35} minutes on two cores, and twice as long on slow ones.")
 
+    LOGS.parent.mkdir(exist_ok=True)
+    lock = open(LOGS.with_suffix(".lock"), "w")
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        sys.exit("Another `make test` runs in this folder. Wait for its end, and then run `make test` again.")
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir(parents=True)
     os.environ.setdefault("OVM", str(ROOT / ".build/debug/ovm"))
@@ -156,6 +167,8 @@ def main(wanted):
         again = " ".join(name for name in report.failed if name in names)
         sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: make test SUITES='{again}'")
     print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
+    if report.skipped and os.environ.get("NO_SKIPS"):
+        sys.exit(CANNOT_RUN)
 
 
 if __name__ == "__main__":

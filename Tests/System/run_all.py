@@ -4,7 +4,10 @@
     run_all.py                  all suites that have not passed yet with the present files
     run_all.py SUITE...         these suites, also if they have passed
     run_all.py --show SUITE...  the same with their output on the terminal; tested.md does not change
+
+A variable such as PARTS makes a suite smaller. The page gets no result of such a run.
 """
+import contextlib
 import fcntl
 import hashlib
 import json
@@ -16,19 +19,20 @@ import tempfile
 import time
 import tomllib
 
-from commands import ROOT, TIMED_OUT, Commands, clock
+from commands import CANNOT_RUN, ROOT, TIMED_OUT, Commands, clock
 
 PAGE = ROOT / "docs/reference/tested.md"
 LOGS = ROOT / ".build/test-all"
 # The suites that have run, each with the digest of the files and its result.
 PROGRESS = LOGS / "progress.json"
-# The exit status of a script that cannot run on this computer.
-CANNOT_RUN = 77
+# With one of these variables, a suite does something else than its line of the page says.
+VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVERS", "PROFILE", "SHORT", "ROUNDS", "RESTRICTED", "EXAMPLES",
+              "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES"]
 PASSED = "passed"
 HEAD = """# What was tested
 
-`make test-all` writes this page. Each line is the last run of one suite, with the release build. A commit with `+` had uncommitted changes.
-The time is in minutes and seconds, without the release build.
+`make test-all` writes this page. Each line is the last run of one suite, with the release build. A `+` after the commit means that some files
+differed from it, at the start or at the end of the run. The time is in minutes and seconds, without the release build.
 
 No suite uses real hardware. "On Xen" means real Xen 4.17 in emulated servers, unless the line names another release.
 The [limits](limits.md#what-no-suite-tries) name what no suite tries.
@@ -68,10 +72,26 @@ def replace(path, text):
     draft.replace(path)
 
 
-def record(suites, name, digest, commit, result, seconds):
-    """Changes the line of one suite. The other lines keep their commit and their result."""
+@contextlib.contextmanager
+def only_writer():
+    """Several runs at once share the page and the progress."""
     with open(LOGS / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def make_due(names):
+    """Forgets the results of these suites, so that `make test-all` runs them if this run records no other."""
+    with only_writer():
+        replace(PROGRESS, json.dumps({name: entry for name, entry in read_progress().items() if name not in names}))
+
+
+def record(suites, name, digest, commit, result, seconds):
+    """Changes the line of one suite. The other lines keep their commit and their result."""
+    if present_files()[0] != digest:
+        digest = None
+        commit = commit.rstrip("+") + "+"
+    with only_writer():
         rows = dict(re.findall(r"(?m)^\| `([\w-]+)` \| [^|]* \| (.*) \|$", PAGE.read_text() if PAGE.exists() else ""))
         rows[name] = f"{commit} | {result if result == PASSED else f'**{result}**'} | {clock(seconds)}"
         lines = [f"| `{each}` | {suite['proves']} | {rows.get(each, '- | **never run** | -')} |\n" for each, suite in suites.items()]
@@ -128,7 +148,6 @@ def main(arguments):
     copy = tempfile.TemporaryDirectory(prefix="ovm-program-")
     os.chmod(copy.name, 0o755)
     os.environ["OVM"] = f"{copy.name}/ovm"
-    # The results belong to the files from which the program is built, also if somebody commits meanwhile.
     digest, commit = present_files()
     names = wanted or remaining(suites, digest)
     if not names:
@@ -136,6 +155,11 @@ def main(arguments):
         return
     print(f"To run: {' '.join(names)}")
     print(f"This takes about {sum(suites[name]['minutes'] for name in names)} min on two cores, and the time for the builds.")
+
+    variations = [name for name in VARIATIONS if os.environ.get(name)]
+    if variations and "--show" not in arguments:
+        print(f"{variations[0]} is set, so {PAGE.relative_to(ROOT)} gets no result of this run.")
+    make_due(names)
 
     runner = Runner(is_shown="--show" in arguments)
     failed = []
@@ -148,7 +172,8 @@ def main(arguments):
             failed.append(name)
         if runner.is_shown:
             continue
-        record(suites, name, digest, commit, result, seconds)
+        if not variations:
+            record(suites, name, digest, commit, result, seconds)
         if result != PASSED:
             for line in [*log.read_text(errors="replace").splitlines()[-40:], f"The whole output is in {log.relative_to(ROOT)}."]:
                 print(f"      | {line}")

@@ -2,6 +2,7 @@
 """A runner that calls a failure green would hide every other test. So these tests plant failures in a small repository."""
 import contextlib
 import io
+import os
 import re
 import shutil
 import subprocess
@@ -29,11 +30,12 @@ class AllSuites(unittest.TestCase):
                        for name, script in scripts.items())
         (self.root / "Tests/System/suites.toml").write_text(text)
 
-    def run_all(self, *names):
+    def run_all(self, *names, **variables):
         """Returns the exit status, the suites that ran, and the results on the page."""
         ran = self.root / ".build/ran"
         ran.write_text("")
-        status = subprocess.run([self.root / "Tests/System/run_all.py", *names], capture_output=True).returncode
+        status = subprocess.run([self.root / "Tests/System/run_all.py", *names], capture_output=True,
+                                env={"PATH": os.environ["PATH"], **variables}).returncode
         rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| \**([a-z ]+?)\** \| [-\d:]+ \|$", (self.root / "docs/reference/tested.md").read_text())
         return status, ran.read_text().split(), dict(rows)
 
@@ -57,6 +59,27 @@ class AllSuites(unittest.TestCase):
         self.run_all()
         (self.root / "new.swift").write_text("")
         self.assertEqual(self.run_all("b"), (0, ["b"], {"a": "passed", "b": "passed"}))
+        self.assertEqual(self.run_all()[:2], (0, ["a"]))
+
+    def test_a_part_of_a_suite_is_no_proof(self):
+        self.define(a="true", b="true")
+        self.run_all("a")
+        self.assertEqual(self.run_all("b", PARTS="one"), (0, ["b"], {"a": "passed", "b": "never run"}))
+        self.assertEqual(self.run_all()[:2], (0, ["b"]))
+
+    def test_a_suite_is_due_after_a_run_without_a_result(self):
+        self.define(a="[ ! -e .build/broken ]", b="[ ! -e .build/hangs ] || kill -TERM $PPID")
+        self.run_all()
+        for name, arguments in ("broken", ["--show", "a"]), ("hangs", ["b"]):
+            (self.root / ".build" / name).touch()
+            self.assertEqual(self.run_all(*arguments)[0], 1)
+            (self.root / ".build" / name).unlink()
+        self.assertEqual(self.run_all()[:2], (0, ["a", "b"]))
+
+    def test_a_result_does_not_count_for_files_that_changed_meanwhile(self):
+        self.define(a="[ -e .build/again ] || touch .build/again new.swift")
+        self.run_all()
+        (self.root / "new.swift").unlink()
         self.assertEqual(self.run_all()[:2], (0, ["a"]))
 
 

@@ -1,11 +1,15 @@
 # Functions for the tests of the agent on Xen. one-host.sh and the other scripts source this file first. It has the steps, the client on
 # this machine and the commands for the emulated servers. It also stops the servers at the end.
 #
-# The script that sources this file must set `program` and `servers`, the numbers of its emulated servers.
+# The script that sources this file must set `program` and `servers`, the numbers of its emulated servers. A script with parts also
+# sets `all_parts`, and `parts` to the chosen ones.
 set -u
 . "$(dirname "${BASH_SOURCE[0]}")/settings.sh"
 cd "$lab" || exit 1
 . ./polling.sh
+
+for part in ${parts:-}; do [[ " $all_parts " = *" $part "* ]] || refuse "There is no part '$part'. Use: $all_parts"; done
+wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
 
 # The time limits only end a run that hangs, and that is a failure. They are for the whole script, and for one wait in a step, in seconds.
 BOUND=${BOUND:-7200}
@@ -91,6 +95,8 @@ in_dom0() {
   case $1 in -[0-9]*) id=${1#-}; shift ;; esac
   ./dom0.sh "$id" ". /host/guests.sh; set -e; $*"
 }
+# fails COMMAND...: `set -e` ignores a failure after `!`.
+fails() { if "$@"; then echo "this should have failed: $*"; return 1; fi; }
 # refuses TEXT ARGUMENTS: the pool must refuse the command, with this text.
 refuses() {
   local status=0
@@ -103,7 +109,11 @@ of() { pool vm show "$1" -o json | python3 -c 'import json, sys; print(json.load
 is() { [ "$(of "$1" status)" = "$2" ]; }
 becomes() { until_true $PATIENCE "is $1 $2"; }
 # rests NAME: waits until no task is working on the virtual machine.
-rests() { until_true $PATIENCE "[ -z \"\$(of $1 task)\" ]"; }
+rests() { until_true $PATIENCE "is_idle $1"; }
+is_idle() {
+  local task
+  task=$(of "$1" task) && [ -z "$task" ]
+}
 domain() { in_dom0 "xl domid $1"; }
 count() { in_dom0 "count $1"; }
 # counts_on NAME: waits until the guest prints another number than before.

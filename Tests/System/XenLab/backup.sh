@@ -8,12 +8,11 @@
 # The guest writes a growing number to xvda and then to xvdb, and appends numbered blocks to xvdc. So the two numbers show whether copies
 # are of one moment, and the blocks whether a write is lost. The rest of xvdc has random data.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2}
+parts=${*:2} all_parts="xfs thin plain freeze"
 servers=1
 export SPARE=2048 TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-2}
 . "$(dirname "$0")/agent-steps.sh"
 
-wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
 # value EXPRESSION: prints a value of the JSON document `d` on the standard input.
 value() { python3 -c 'import json, sys; d = json.load(sys.stdin); print(eval(sys.argv[1]))' "$1"; }
 path() { pool disk show "$1" -o json | value 'd["path"]'; }

@@ -17,7 +17,7 @@ others=${OTHERS:-50} mebibytes=${MEBIBYTES:-64}
 # measure TOOL NAME FROM TO: stores the time of the start, and lets the guest write and read.
 measure() {
   in_dom0 "until_true $PATIENCE counts $2; types $2 'rush $mebibytes' 'has rushed'; grep -a 'has rushed' \$(console $2)" \
-    | awk -v tool="$1" -v from="$3" -v to="$4" '/has rushed/ { print tool, to - from, $5 - $4, $6 - $5 }' | tee -a "$work/times"
+    | awk -v tool="$1" -v from="$3" -v to="$4" '/has rushed/ { print tool, to - from, $5 - $4, $6 - $5 }' | tee -a "$work/times" | grep .
 }
 turn_of_xl() {
   local times

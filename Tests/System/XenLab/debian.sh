@@ -7,7 +7,7 @@
 #
 # The third computer is no member of the pool. It is the file server, and the operator's workstation in the VLAN `shop`.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2}
+parts=${*:2} all_parts="pvh hvm pygrub"
 servers="1 2 3"
 export PYGRUB=1 MEMORY=1792 DOM0_MEMORY=1024 ICOUNT=${ICOUNT:-2}
 # The clock of a busy server runs much slower than that of an idle one.
@@ -17,7 +17,6 @@ PATIENCE=${PATIENCE:-2400} BOUND=${BOUND:-14400}
 . "$(dirname "$0")/agent-steps.sh"
 roots+=(--storage-root /nfs)
 
-wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
 # template NAME [OPTIONS]: imports the image, unless the pool has this template.
 template() {
   pool template ls -o name | grep -x "$1" && return

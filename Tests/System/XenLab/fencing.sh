@@ -6,10 +6,7 @@
 # The parts, by default all: holder network storage everybody both stall power orderly all-off. LEASE is normal, patient or 20s.
 # The guests write numbered blocks all the while. After each part, the blocks of each disk must form one chain (Guest/init).
 program=$(realpath "${1:?PROGRAM}")
-all="holder network storage everybody both stall power orderly all-off"
-parts=${*:2}
-parts=${parts:-$all}
-for part in $parts; do [[ " $all " == *" $part "* ]] || { echo "There is no part '$part'. Use: $all" >&2; exit 2; }; done
+parts=${*:2} all_parts="holder network storage everybody both stall power orderly all-off"
 servers="1 2 3 4" members="1 2 3" nas=4 machines="one two"
 # At full speed, the beats and heartbeats of four emulated servers alone need more than two cores.
 export SYSTEMD=1 DOM0_MEMORY=512 SLOWDOWN=${SLOWDOWN:-3}
@@ -23,7 +20,6 @@ roots=(--storage-root /nfs)
 # idle SECONDS: lets this many seconds of the emulated servers pass. since START: prints how many have passed since $SECONDS was START.
 idle() { sleep $(($1 * SLOWDOWN)); }
 since() { echo $(((SECONDS - $1) / SLOWDOWN)); }
-has() { [[ " $parts " == *" $1 "* ]]; }
 others() { for id in $members; do [ "$id" = "$1" ] || echo "$id"; done; }
 holder() { in_dom0 "-$1" "systemctl show --value -p MainPID ovm-lease-holder"; }
 # logged SERVER TEXT: prints how often the holder has logged this text.
@@ -119,7 +115,7 @@ needs "protected machines write" '
   settles'
 needs "the storage has no foreign file" 'pool storage check nas'
 
-if has holder; then
+if wants holder; then
   victim=$(place one)
   needs "holder killed: a new one takes over" '
     remember
@@ -136,7 +132,7 @@ if has holder; then
   needs "  the server returns" 'returns $victim'
 fi
 
-if has network; then
+if wants network; then
   victim=$(place one)
   needs "one without network: nothing happens" '
     remember; before=$(logged $victim "lease has ended")
@@ -144,7 +140,7 @@ if has network; then
     [ "$(logged $victim "lease has ended")" = "$before" ]; settles; unharmed'
 fi
 
-if has storage; then
+if wants storage; then
   victim=$(place one)
   # After a minute the server gives its machines up, and TCP adds its backoff to the cut.
   needs "one without storage: the disks wait" '
@@ -153,7 +149,7 @@ if has storage; then
     [ "$(logged $victim "lease has ended")" = "$before" ]; settles; unharmed'
 fi
 
-if has everybody; then
+if wants everybody; then
   needs "all without network: frozen, thawed" '
     remember; victim=$(place one); before=$(logged $victim "run again")
     for id in $members; do ./boot.sh isolate $id; done
@@ -163,7 +159,7 @@ if has everybody; then
     settles; unharmed; [ "$(logged $victim "run again")" -gt "$before" ]'
 fi
 
-if has both; then
+if wants both; then
   victim=$(place one)
   needs "one without both: starts elsewhere" './boot.sh isolate $victim; leaves one $victim; in_dom0 -$victim "[[ \$(state one) == *p* ]]"'
   # The guest's last write waits in Domain-0. Without the bar, NFS would now send it over a block of the new run.
@@ -173,7 +169,7 @@ if has both; then
   needs "  the server reboots and returns" './boot.sh join $victim; goes_off $victim; returns $victim'
 fi
 
-if has stall; then
+if wants stall; then
   victim=$(place one)
   needs "Domain-0 stalls: reset" '
     in_dom0 -$victim "echo -1 > /proc/sys/kernel/sched_rt_runtime_us
@@ -183,13 +179,13 @@ if has stall; then
   needs "  the server returns" 'returns $victim'
 fi
 
-if has power; then
+if wants power; then
   victim=$(place one)
   needs "power cut: starts elsewhere" './boot.sh power-cut $victim; leaves one $victim'
   needs "  the server returns" 'returns $victim'
 fi
 
-if has orderly; then
+if wants orderly; then
   victim=$(place one)
   # A migrated guest does not boot again, so its disk gets no new run.
   needs "orderly shutdown: evacuated" '
@@ -202,7 +198,7 @@ if has orderly; then
   needs "  the server returns" 'returns $victim'
 fi
 
-if has all-off; then
+if wants all-off; then
   needs "all off and on: all run again" '
     for id in $members; do ./boot.sh power-cut $id; done
     for id in $members; do ./boot.sh start $id; done

@@ -8,12 +8,11 @@
 # The guest appends numbered blocks to xvdc, and prints each number after its write. So the disk must have each printed block. The rest of
 # xvdc has random data and a large hole. A second disk, xvda, is empty.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2}
+parts=${*:2} all_parts="move migrate"
 servers="1 2"
 export SPARE=1024 TOOLS=1 MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
 
-wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
 disk() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin).get(sys.argv[1], ""))' "$2"; }
 mirrors() { in_dom0 "-$1" "until_true $PATIENCE 'dmsetup table | grep -q mirror'"; }
 # slowly on|off: lets the kernel of server 1 copy for a hundredth of the time.

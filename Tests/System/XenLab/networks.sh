@@ -8,15 +8,12 @@
 # `shop` is a VLAN, and `db` a private network. The guests `one` and `two` have eth0 in shop and eth1 in db. They record each marked frame
 # that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2}
+parts=${*:2} all_parts="filter hvm"
 servers="1 2"
 export TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
 RAMDISK=/img/guest-wire.cpio.gz
 
-wants() { [[ " ${parts:-$1} " = *" $1 "* ]]; }
-# fails COMMAND...: `set -e` ignores a failure after `!`.
-fails() { if "$@"; then echo "this should have failed: $*"; return 1; fi; }
 # inside NAME COMMANDS: runs one line of commands in a guest. Returns their exit status, and their output as one line.
 inside() {
   local status output key=$RANDOM$RANDOM

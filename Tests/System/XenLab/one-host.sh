@@ -66,14 +66,15 @@ step "PV: created from a vm.cfg, with a warning" 'machine pv pv "ip=10.77.0.101/
 disk = [\"file:/disk/pv.img,xvda,w\"]
 maxvcpus = 2
 pci = [\"01:00.0\"]" 2>&1; grep "key .pci. is ignored" "$work/words"; of pv warnings | grep "key .pci. is ignored"'
-step "PV: started" 'pool vm start pv; becomes pv Running; in_dom0 "until_true $PATIENCE counts pv; grep -a \"GUEST up\" \$(console pv)"'
+fact_changes() { pool event ls --kind server-facts > "$work/events" && { grep -c server-facts "$work/events" || true; }; }
+step "PV: started" 'fact_changes > "$work/changes"; pool vm start pv; becomes pv Running; in_dom0 "until_true $PATIENCE counts pv; grep -a \"GUEST up\" \$(console pv)"'
 step "PV: its NIC and its disk" 'in_dom0 "until_true $PATIENCE \"ping -c1 -W3 10.77.0.101 >/dev/null\"; until_true $PATIENCE \"head -c 64 /disk/pv.img | grep -aq count=\"; head -c 64 /disk/pv.img | head -1"'
 # The disk is a raw image, which the kernel provides through a loop device. Disks that QEMU provides have no counters.
 step "PV: its usage is measured" 'pool pool metrics > "$work/metrics"
   for name in cpu_seconds_total memory_held_bytes disk_written_bytes_total network_sent_bytes_total; do grep "^ovm_machine_$name{machine=\"pv\"" "$work/metrics"; done'
 step "PV: the console through the pool" 'hears pv "good evening"'
 long "PV: the log of the console" 'pool vm console pv --log | grep -a -m1 -o "GUEST up.*"'
-long "a guest does not change the facts" 'pool server show xen1 -o json | grep -c "\"name\" *: *\"vif" && exit 1; pool event ls | grep -c server-facts || true'
+long "a guest does not change the facts" 'pool server show xen1 -o json | grep -c "\"name\" *: *\"vif" && exit 1; fact_changes | diff "$work/changes" -'
 # The guest writes to its disk all the time. The pings make it send.
 step "PV: its traffic is in the history" 'has_traffic() { in_dom0 "ping -c3 -i0.2 -W3 -s1400 10.77.0.101" >/dev/null; pool vm usage pv --last 6m -o json | python3 -c "
 import json, sys
@@ -83,7 +84,7 @@ print(rates)
 assert rates[\"diskWritten\"] > 0 and rates[\"networkSent\"] > 0"; }
   until_true $PATIENCE has_traffic; has_traffic'
 step "PV: paused" 'pool vm pause pv; becomes pv Paused; a=$(count pv); sleep 2; [ "$(count pv)" = "$a" ]; echo "stands at $a"'
-step "PV: unpaused" 'pool vm unpause pv; becomes pv Running; echo "at $(counts_on pv)"'
+step "PV: unpaused" 'pool vm unpause pv; becomes pv Running; counts_on pv'
 long "PV: less memory while it runs" 'pool vm set pv --memory 104M; rests pv; in_dom0 "until_true $PATIENCE \"[ \\\$(memory pv) = 104 ]\"; memory pv"'
 # 51712 is xvda, and 51728 is xvdb. State 4 means that a device is connected. Do not test with `!` in a step, because `set -e` ignores it.
 disks() { in_dom0 "xl block-list pv | awk '\$1 ~ /^51/ { print \$1 }' | xargs"; }
@@ -120,11 +121,11 @@ nic_comes() {
   pool vm nic detach pv 1; rests pv; [ "$(in_dom0 "xl network-list pv" | grep -c " 02:")" = 1 ]
 }
 long "agent killed: attaching a disk" 'disk_comes 0.3; pool task ls | tail -1'
-thorough "agent killed: attaching, at many moments" 'for after in 0 0.05 0.1 0.2 0.5 0.8 1.2 2; do disk_comes $after; nic_comes $after; done; echo "at $(counts_on pv)"'
+thorough "agent killed: attaching, at many moments" 'for after in 0 0.05 0.1 0.2 0.5 0.8 1.2 2; do disk_comes $after; nic_comes $after; done; counts_on pv'
 step "PV: suspended and resumed" 'a=$(counts_on pv); pool vm suspend pv; becomes pv Suspended; in_dom0 "gone pv; ls /var/lib/xen/save/ovm/*/pv-*.state"
   pool vm resume pv; becomes pv Running; in_dom0 "! ls /var/lib/xen/save/ovm/*/pv-*.state 2>/dev/null"; b=$(counts_on pv); [ "$b" -gt "$a" ]; echo "from $a to $b, without a new boot of the guest"'
 step "agent killed and started: domain kept" 'a=$(domain pv); epoch=$(of pv epoch); kill_agent; start_agent; becomes pv Running; rests pv
-  [ "$(domain pv)" = "$a" ]; [ "$(of pv epoch)" = "$epoch" ]; echo "domain $a goes on at $(counts_on pv)"'
+  [ "$(domain pv)" = "$a" ]; [ "$(of pv epoch)" = "$epoch" ]; counts_on pv'
 step "PV: rebooted, with a saved change" 'a=$(domain pv); pool vm set pv --maxvcpus 3 --at-next-start; pool vm reboot pv; becomes pv Running
   b=$(domain pv); [ "$a" != "$b" ]; [ "$(in_dom0 "xl vcpu-list pv" | grep -c ^pv)" = 3 ]; echo "domain $a, then $b"'
 long "agent killed: rebooting" 'counts_on pv; killed_in_the_midst pv reboot; becomes pv Running; is_true pv'
@@ -133,7 +134,7 @@ long "agent killed: pausing" 'killed_in_the_midst pv pause; is_true pv; is pv Ru
 long "agent killed: suspending" 'counts_on pv; killed_in_the_midst pv suspend
   case $(of pv status) in Suspended) in_dom0 "gone pv"; a=image ;; *) becomes pv Running; is_true pv; a=domain; pool vm suspend pv; becomes pv Suspended ;; esac; echo "the result was: $a"'
 long "agent killed: resuming" 'killed_in_the_midst pv resume
-  case $(of pv status) in Suspended) in_dom0 "gone pv"; pool vm resume pv ;; esac; becomes pv Running; is_true pv; echo "at $(counts_on pv)"'
+  case $(of pv status) in Suspended) in_dom0 "gone pv"; pool vm resume pv ;; esac; becomes pv Running; is_true pv; counts_on pv'
 long "agent killed: stopping" 'counts_on pv; killed_in_the_midst pv stop; becomes pv PoweredOff; is_true pv'
 long "agent killed: before building" 'killed_in_the_midst pv start; is_true pv'
 # Let the agent run for short moments, until Xen has a domain that is not in xenstore yet, or until that moment has passed.
@@ -169,7 +170,7 @@ long "a guest powers off without an agent" 'pool vm start off; kill_agent; in_do
 long "a guest ignores the stop: destroyed" 'machine deaf pv act=deaf; pool vm start deaf; counts_on deaf; pool vm stop deaf --force --timeout 3s; is deaf PoweredOff; is_true deaf'
 
 step "PVH: created and started" 'machine pvh pvh "" "vif = [\"bridge=xenbr0\"]"; pool vm start pvh; becomes pvh Running; in_dom0 "until_true $PATIENCE counts pvh; grep -a \"GUEST up\" \$(console pvh)"'
-long "PVH: paused and unpaused" 'pool vm pause pvh; becomes pvh Paused; pool vm unpause pvh; becomes pvh Running; echo "at $(counts_on pvh)"'
+long "PVH: paused and unpaused" 'pool vm pause pvh; becomes pvh Paused; pool vm unpause pvh; becomes pvh Running; counts_on pvh'
 long "PVH: rebooted" 'a=$(domain pvh); pool vm reboot pvh; becomes pvh Running; b=$(domain pvh); [ "$a" != "$b" ]; echo "domain $a, then $b"'
 step "PVH: stopped" 'in_dom0 "until_true $PATIENCE counts pvh"; pool vm stop pvh; becomes pvh PoweredOff; is_true pvh'
 

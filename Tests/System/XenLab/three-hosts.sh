@@ -44,7 +44,7 @@ kept=$(others "$lost" | tr '\n' ' ')
 step "the master's server loses its power" '
   from=$(date +%s%N); ./boot.sh power-cut $lost; echo "a write is accepted after $(writes_again $from) ms; xen$lost is off, xen$(master) is master"'
 step "its machine is Unknown" 'becomes $gone Unknown; of $gone cause'
-step "the machine runs nowhere else" 'sleep 5; [ "$(domains $gone $kept)" = 0 ]; is $gone Unknown; ! pool vm start $gone; cat "$work/words" | head -1'
+step "the machine runs nowhere else" 'sleep 5; [ "$(domains $gone $kept)" = 0 ]; is $gone Unknown; refuses . vm start $gone'
 step "the other machines keep running" 'for id in $kept; do server=$id; for name in one two three; do [ "$(place $name)" != $id ] || counts_on $name; done; done'
 step "the server is back" './boot.sh start $lost; ./boot.sh wait $lost; start_agent $lost; until_true $PATIENCE "reachable $lost"; pool pool status | tail -1'
 step "the machine runs again by itself" 'becomes $gone Running; [ "$(domains $gone $servers)" = 1 ]; echo "on xen$(place $gone)"'
@@ -63,7 +63,7 @@ step "the pool accepts a write" 'pool vm tag set $stays while cut; echo accepted
 step "link repaired: nothing is lost" '
   ./boot.sh join $cut; until_true $PATIENCE "reachable $cut"; becomes $stays Running; server=$cut
   [ "$(domain $stays)" = "$(cat "$work/domain")" ]; [ "$(of $stays epoch)" = "$(cat "$work/epoch")" ]
-  pool vm tag get $stays while | grep -q cut; echo "domain $(cat "$work/domain") continues at $(counts_on $stays)"'
+  pool vm tag get $stays while | grep -q cut; counts_on $stays'
 step "all servers have the same state" 'pool pool status'
 
 echo "$failures failures, $SECONDS s"

@@ -149,6 +149,12 @@ def conversions(reader, count):
     files += glob.glob(f"{folder}/tests/x[lm]configdata/*.cfg") + glob.glob(f"{folder}/xen/examples/*") if folder else []
     for file in sorted(files):
         done = subprocess.run([OVM, "vm", "config", "convert", "--for", "xl", file], capture_output=True, text=True)
+        # Only one of our own samples has an error. The files of other projects may have more.
+        may_be_refused = not file.startswith("Tests/") or file.endswith("/refused.cfg")
+        if done.returncode not in ((0, 1) if may_be_refused else (0,)):
+            count["DIFFERENT"] += 1
+            print(f"DIFFERENT  {file}: ovm ended with status {done.returncode}: {done.stderr.strip()}")
+            continue
         if done.returncode:
             count["files refused"] += 1
             if VERBOSE:
