@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 root=$PWD/.build/debian13
+[ $EUID = 0 ] || { echo "This suite needs root." >&2; exit 77; }
 # The mounts end with this script.
 [ -n "${OVM_OWN_MOUNTS:-}" ] || OVM_OWN_MOUNTS=1 exec unshare --mount "$0"
 

@@ -102,15 +102,16 @@ def end_to_end_commands():
 
 
 def run_suites(report, modules, small, browser):
-    if not report.run("packages", "make --no-print-directory test-tools"):
+    modules = [name for name in modules if report.wants(name)]
+    needs_pages = any(map(report.wants, ["browser", "web-types", "WebPagesTests", "APIServerTests", "EndToEndTests"]))
+    if not report.run("packages", f"make --no-print-directory {'test-tools' if needs_pages else 'deps'}"):
         return
-    if not report.run("build", "make --no-print-directory program"):
+    if (modules or report.wants("browser")) and not report.run("build", "make --no-print-directory program"):
         return
     cores = len(os.sched_getaffinity(0))
     with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(cores) as waiting:
         # The browser needs only the program, so it runs while the tests are compiled.
         runs = [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
-        modules = [name for name in modules if report.wants(name)]
         if modules and report.run("build-tests", "make --no-print-directory test-program", is_computing=True):
             for name in COMPUTING:
                 if name in modules:
@@ -138,7 +139,7 @@ def main(wanted):
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
     if wanted:
-        print("The build comes first. It takes up to 20 minutes on two cores after a change of Core.")
+        print("A Swift test or a browser test needs the build first. It takes up to 20 minutes on two cores after a change of Core.")
     elif (ROOT / ".build/debug/ovmPackageTests.xctest").exists():
         print("This takes about 18 minutes on two cores, and the time to build your changes.")
     else:
@@ -164,7 +165,8 @@ def main(wanted):
         print(f"Not run here: {line}")
     took = clock(time.monotonic() - began)
     if report.failed:
-        again = " ".join(name for name in report.failed if name in names)
+        # After a failed build, the suites that need it have not run either.
+        again = " ".join(report.failed if set(report.failed) <= set(names) else wanted)
         sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: make test SUITES='{again}'")
     print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
     if report.skipped and os.environ.get("NO_SKIPS"):

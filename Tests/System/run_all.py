@@ -31,8 +31,8 @@ VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVE
 PASSED = "passed"
 HEAD = """# What was tested
 
-`make test-all` writes this page. Each line is the last run of one suite, with the release build. A `+` after the commit means that some files
-differed from it, at the start or at the end of the run. The time is in minutes and seconds, without the release build.
+`make test-all` writes this page. Each line is the last run of one suite. A `+` after the commit means that some files differed from it, at
+the start or at the end of the run. The time is in minutes and seconds, without the builds that come before the suite.
 
 No suite uses real hardware. "On Xen" means real Xen 4.17 in emulated servers, unless the line names another release.
 The [limits](limits.md#what-no-suite-tries) name what no suite tries.
@@ -109,13 +109,6 @@ class Runner:
 
     def run(self, name, suite):
         """Returns the result, its seconds, and the file with the output that explains it."""
-        for target in suite.get("needs", ["release"]):
-            log = LOGS / f"make-{target}.log"
-            if target not in self.built:
-                print(f"Building: make {target}")
-                self.built[target] = self.build(target, log)
-            if not self.built[target]:
-                return "could not run", 0, log
         log = LOGS / f"{name}.log"
         installs = [f"Deploy/install-packages.sh {purpose}" for purpose in suite.get("packages", [])]
         if "laboratory" in suite.get("packages", []):
@@ -127,11 +120,24 @@ class Runner:
         result = {0: PASSED, CANNOT_RUN: "could not run", TIMED_OUT: "timed out"}.get(status, "failed")
         return result, time.monotonic() - began, log
 
-    def build(self, target, log):
-        script = f"make --no-print-directory {target}"
-        if target == "release":
-            script += '\ncp -p .build/release/ovm "$OVM"'
-        return self.command(script, log, minutes=60) == 0
+    def build(self, target):
+        """Returns whether the target is built. Prints a failure once."""
+        if target not in self.built:
+            print(f"Building: make {target}")
+            log = LOGS / f"make-{target}.log"
+            script = f"make --no-print-directory {target}"
+            if target == "release":
+                script += '\ncp -p .build/release/ovm "$OVM"'
+            self.built[target] = self.command(script, log, minutes=60) == 0
+            if not self.built[target]:
+                self.print_failure(log)
+        return self.built[target]
+
+    def print_failure(self, log):
+        if self.is_shown or self.commands.is_stopped:
+            return
+        for line in [*log.read_text(errors="replace").splitlines()[-40:], f"The whole output is in {log.relative_to(ROOT)}."]:
+            print(f"      | {line}")
 
     def command(self, script, log, minutes):
         # Only a command that hangs reaches this limit, also on a slow computer.
@@ -159,24 +165,27 @@ def main(arguments):
     variations = [name for name in VARIATIONS if os.environ.get(name)]
     if variations and "--show" not in arguments:
         print(f"{variations[0]} is set, so {PAGE.relative_to(ROOT)} gets no result of this run.")
+    if os.geteuid() != 0:
+        print("Most suites need root, and fail without it.")
     make_due(names)
 
     runner = Runner(is_shown="--show" in arguments)
     failed = []
-    for name in names:
-        result, seconds, log = runner.run(name, suites[name])
+    for place, name in enumerate(names):
+        is_built = all(map(runner.build, suites[name].get("needs", ["release"])))
+        result, seconds, log = runner.run(name, suites[name]) if is_built else ("not built", 0, None)
         if runner.commands.is_stopped:
-            sys.exit(f"The suite {name} was interrupted. `make test-all` goes on with it.")
+            rest = f" SUITES='{' '.join(names[place:])}'" if wanted else ""
+            sys.exit(f"The suite {name} was interrupted." + ("" if runner.is_shown else f" Go on with: make test-all{rest}"))
         print(f"{'ok' if result == PASSED else 'FAIL':4}  {name:16}{clock(seconds):>7}  {result}")
         if result != PASSED:
             failed.append(name)
-        if runner.is_shown:
+        if not is_built:
             continue
-        if not variations:
-            record(suites, name, digest, commit, result, seconds)
         if result != PASSED:
-            for line in [*log.read_text(errors="replace").splitlines()[-40:], f"The whole output is in {log.relative_to(ROOT)}."]:
-                print(f"      | {line}")
+            runner.print_failure(log)
+        if not runner.is_shown and not variations:
+            record(suites, name, digest, commit, result, seconds)
     if failed:
         sys.exit(f"Not passed: {', '.join(failed)}. After a fix, run: make test-all SUITES='{' '.join(failed)}'")
 

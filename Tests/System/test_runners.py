@@ -45,8 +45,10 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(self.run_all("b")[0], 1)
 
     def test_no_suite_runs_after_a_failed_build(self):
+        self.define(a="false")
+        self.run_all()
         self.define(needs="broken", a="true")
-        self.assertEqual(self.run_all(), (1, [], {"a": "could not run"}))
+        self.assertEqual(self.run_all(), (1, [], {"a": "failed"}))
 
     def test_it_goes_on_after_an_interruption(self):
         self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; }", c="true")

@@ -7,7 +7,7 @@ cd "$1"
 if [ ! -x usr/bin/promtool ]; then
   # Debian 13 has a package of its own for it.
   package=$(apt-cache show promtool 2>/dev/null | grep -q ^Package && echo promtool || echo prometheus)
-  apt-get download -qq -o APT::Sandbox::User=root "$package"
+  apt-get download -qq -o APT::Sandbox::User=root "$package" || exit 77
   dpkg -x ./*.deb .
   rm ./*.deb
 fi

@@ -9,6 +9,7 @@ set -u
 program=$(realpath "${1:?PROGRAM}")
 . "$(dirname "$0")/settings.sh"
 cd "$lab" || exit 1
+trap 'exit 1' INT TERM
 export THOROUGH=${THOROUGH:-0}
 
 # worse A B: prints the worse of two exit statuses. A failure is worse than a test that cannot run.
