@@ -33,7 +33,7 @@ if [ ! -e "$image" ]; then
   printf '[Manager]\nDefaultTimeoutStartSec=1h\nDefaultDeviceTimeoutSec=1h\n' >"$root/etc/systemd/system.conf.d/slow.conf"
   mv "$root"/boot/vmlinuz-* "$image.new/vmlinuz"
   mv "$root"/boot/initrd.img-* "$image.new/initrd.img"
-  echo 'root=LABEL=root ro quiet mitigations=off' >"$image.new/cmdline"
+  echo 'root=LABEL=root ro quiet mitigations=off norandmaps' >"$image.new/cmdline"
   mke2fs -q -t ext4 -L root -d "$root" "$image.new/disk.raw" 1G >/dev/null
   rm -rf --one-file-system "$root"
   mv "$image.new" "$image"

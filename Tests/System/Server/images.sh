@@ -49,7 +49,7 @@ host() {
 GRUB_TIMEOUT=0
 GRUB_DISTRIBUTOR=Debian
 GRUB_TERMINAL=console
-GRUB_CMDLINE_LINUX="console=hvc0 quiet net.ifnames=0 mitigations=off"
+GRUB_CMDLINE_LINUX="console=hvc0 quiet net.ifnames=0 mitigations=off norandmaps"
 GRUB_CMDLINE_XEN="console=com1 com1=115200,8n1 bootscrub=0 spec-ctrl=no xpti=0 pv-l1tf=0 ucode=no edd=off"
 # The menu is written while the disk is a loop device of another computer.
 GRUB_DEVICE=/dev/vda
@@ -72,7 +72,7 @@ bootable() {
   local raw=$image.raw
   mkdir -p "$root/boot/grub"
   printf 'set timeout=0\nmenuentry Linux {\n  search --set=root --label root\n  linux %s %s\n  initrd %s\n}\n' \
-    "$2" "$4 quiet mitigations=off" "$3" >"$root/boot/grub/grub.cfg"
+    "$2" "$4 quiet mitigations=off norandmaps" "$3" >"$root/boot/grub/grub.cfg"
   grub-mkimage -O i386-pc -p '(hd0,gpt2)/boot/grub' -o "$root/boot/grub/core.img" biosdisk part_gpt ext2 normal linux search
   rm -f "$raw"
   truncate -s $(($1 + 3))M "$raw"

@@ -148,7 +148,7 @@ name = "$1"
 type = "$2"
 kernel = "${KERNEL:-/img/vmlinux}"
 ramdisk = "${RAMDISK:-/img/guest.cpio.gz}"
-extra = "console=${CONSOLE:-hvc0} quiet mitigations=off ${3:-}"
+extra = "console=${CONSOLE:-hvc0} quiet mitigations=off norandmaps ${3:-}"
 memory = ${GUEST_MEMORY:-112}
 vcpus = 1
 ${4:-}

@@ -36,7 +36,8 @@ for unit in {apt-daily,apt-daily-upgrade,e2scrub_all,fstrim,dpkg-db-backup}.time
 done
 # The test looks for `origin` on the command line of the running kernel.
 printf '%s\n' GRUB_TIMEOUT=0 GRUB_TERMINAL=console GRUB_DISABLE_OS_PROBER=true GRUB_DISABLE_RECOVERY=true \
-  'GRUB_CMDLINE_LINUX="console=ttyS0 console=hvc0 loglevel=4 mitigations=off cryptomgr.notests origin=grub.cfg"' >"$root/etc/default/grub"
+  'GRUB_CMDLINE_LINUX="console=ttyS0 console=hvc0 loglevel=4 mitigations=off norandmaps cryptomgr.notests origin=grub.cfg"' \
+  >"$root/etc/default/grub"
 uuid=$(cat /proc/sys/kernel/random/uuid)
 echo "UUID=$uuid / ext4 errors=remount-ro 0 0" >"$root/etc/fstab"
 

@@ -54,9 +54,10 @@ for name in ("lib", "share"):
     link = copy.parent.parent / name
     with contextlib.suppress(FileExistsError):
         link.symlink_to(original.parent.parent / name)
-# Another server may be running the former copy.
-new = copy.with_suffix(f".{os.getpid()}")
-new.write_bytes(code)
-new.chmod(0o755)
-new.replace(copy)
+if not copy.exists() or copy.read_bytes() != code:
+    # Another server may be running the former copy.
+    new = copy.with_suffix(f".{os.getpid()}")
+    new.write_bytes(code)
+    new.chmod(0o755)
+    new.replace(copy)
 print(copy)

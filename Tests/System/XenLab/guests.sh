@@ -31,7 +31,7 @@ name = "$1"
 type = "$2"
 kernel = "/img/vmlinux"
 ramdisk = "/img/guest.cpio.gz"
-extra = "console=hvc0 quiet mitigations=off $3"
+extra = "console=hvc0 quiet mitigations=off norandmaps $3"
 memory = 128
 vcpus = 1
 on_poweroff = "destroy"
