@@ -1,3 +1,4 @@
+import Foundation
 import PoolModel
 import Testing
 import XenAdapter
@@ -18,6 +19,32 @@ struct BootTests {
         let plan = try plan(lines, type)
 
         #expect(plan.boot.kernel == image.rawValue && plan.boot.bootloader == nil && plan.warnings.isEmpty)
+    }
+
+    @Test("a boot loader gets the kernel, the ramdisk and the command line as its own arguments, because libxl aborts on two of them")
+    func passesValuesToBootloader() throws {
+        let lines = "bootloader = 'pygrub'; kernel = '/k'; ramdisk = '/r'; extra = 'quiet'; bootloader_args = '-q'"
+
+        let build = try Scene.libxl(plan(lines, .pv))["b_info"]
+
+        #expect((0..<4).map { build["bootloader_args"][$0].text } == ["--kernel=/k", "--ramdisk=/r", "--args=quiet", "-q"])
+        for field in ["kernel", "ramdisk", "cmdline"] { #expect(build[field].value == nil) }
+    }
+
+    @Test("pygrub has limits for its memory and its time, and the kernel kills it first")
+    func limitsPygrub() throws {
+        let shown = "ulimit -v; ulimit -t; cat /proc/self/oom_score_adj"
+        let process = Process()
+        let pipe = Pipe()
+        process.executableURL = URL(filePath: "/bin/sh")
+        process.arguments = ["-c", PygrubLauncher.text.replacing("exec $pygrub \"$@\"", with: "{ \(shown); exit; }"), "sh", "/dev/null"]
+        process.standardOutput = pipe
+
+        try process.run()
+        let output = try pipe.fileHandleForReading.readToEnd() ?? Data()
+        process.waitUntilExit()
+
+        #expect(String(decoding: output, as: UTF8.self) == "524288\n30\n1000\n")
     }
 
     @Test("pygrub stays, under its path in any release", arguments: ["pygrub", "/usr/bin/pygrub", "/usr/lib/xen-4.17/bin/pygrub"])

@@ -67,6 +67,7 @@ struct BuildQueueTests {
         arguments: [
             ("libxl_aoutils.c:539:async_exec_timeout:killing execution of /var/lib/xen/ovm-vif online because of timeout", true),
             ("libxl_exec.c:403:spawn_watch_event:domain 3 device model: startup timed out", true),
+            ("libxl_bootloader.c:738:bootloader_timeout:Domain 3:killing bootloader because of timeout", false),
             ("libxl_device.c:1337:device_hotplug_child_death_cb:script: /a.img does not exist", false),
         ])
     func readsTimeouts(line: String, hasTimedOut: Bool) {

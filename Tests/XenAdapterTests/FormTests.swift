@@ -75,7 +75,7 @@ struct FormTests {
         Form("cmdline = 'quiet'; extra = 'ignored'", "b_info/cmdline", "quiet"),
         Form("root = '/dev/xvda'; extra = 'ro'", "b_info/cmdline", "root=/dev/xvda ro"),
         Form("bootloader = 'pygrub'", "b_info/bootloader", "/var/lib/xen/ovm-pygrub"),
-        Form("bootloader = 'pygrub'; bootloader_args = '-q --x'", "b_info/bootloader_args/1", "--x"),
+        Form("bootloader = 'pygrub'; bootloader_args = '-q --x'", "b_info/bootloader_args/2", "--x"),
         Form("vnc = 1; vnclisten = '::1'", "vfbs/0/vnc/listen", "::1"),
     ]
 

@@ -20,7 +20,9 @@ final class CallLog: Sendable {
         let line = Self.readable(text)
         lines.withLock { lines in
             // These are libxl's words for a hotplug script, and for a device model. Its error code is the general one.
-            if line.hasSuffix("because of timeout") || line.hasSuffix("startup timed out") { lines.hasTimedOut = true }
+            // A boot loader does not count, because a guest's disk can make it slow at will.
+            let isScript = line.contains("killing execution of") && line.hasSuffix("because of timeout")
+            if isScript || line.hasSuffix("startup timed out") { lines.hasTimedOut = true }
             // Before the words of a hotplug script, libxl reports only its exit status.
             if lines.first == nil || line.hasPrefix("script: ") { lines.first = line } else { lines.last = line }
         }

@@ -2,6 +2,8 @@
 ///
 /// A restricted pygrub drops its rights before it opens the disk, but only root may open a block device. So pygrub gets a second node of
 /// that device, which everybody may read. Only pygrub's own mount namespace has this node, and the node ends with the namespace.
+///
+/// The guest writes the partition table and the menu that pygrub reads. So pygrub gets at most 512 MiB and 30 s of a CPU.
 package enum PygrubLauncher {
     /// The same folder as that of `DeviceModelLauncher`.
     package static let path = "/var/lib/xen/ovm-pygrub"
@@ -10,6 +12,9 @@ package enum PygrubLauncher {
         #!/bin/sh
         # Written by the ovm agent: see DESIGN.md of XenAdapter.
         set -e
+        ulimit -v 524288
+        ulimit -t 30
+        echo 1000 > /proc/self/oom_score_adj
         pygrub=/usr/lib/xen-\(XenLibraryNames.release)/bin/pygrub
         for disk; do :; done
         [ -b "$disk" ] || exec $pygrub "$@"

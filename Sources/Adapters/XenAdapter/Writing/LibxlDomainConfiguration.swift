@@ -83,11 +83,17 @@ package final class LibxlDomainConfiguration {
     }
 
     private func writeBoot(_ boot: BootPlan) {
-        pointer.pointee.b_info.kernel = XenMemory.copy(boot.kernel)
-        pointer.pointee.b_info.ramdisk = XenMemory.copy(boot.ramdisk)
-        pointer.pointee.b_info.cmdline = XenMemory.copy(boot.commandLine)
-        pointer.pointee.b_info.bootloader = XenMemory.copy(PygrubLauncher.program(for: boot.bootloader))
-        pointer.pointee.b_info.bootloader_args = XenMemory.copy(boot.bootloaderArguments)
+        guard let bootloader = PygrubLauncher.program(for: boot.bootloader) else {
+            pointer.pointee.b_info.kernel = XenMemory.copy(boot.kernel)
+            pointer.pointee.b_info.ramdisk = XenMemory.copy(boot.ramdisk)
+            pointer.pointee.b_info.cmdline = XenMemory.copy(boot.commandLine)
+            return
+        }
+        // libxl would make the same options. But for a restricted boot loader it has room for only one, and aborts at the second.
+        let values = [("--kernel=", boot.kernel), ("--ramdisk=", boot.ramdisk), ("--args=", boot.commandLine)]
+        let options = values.compactMap { option, value in value.flatMap { $0.isEmpty ? nil : option + $0 } }
+        pointer.pointee.b_info.bootloader = XenMemory.copy(bootloader)
+        pointer.pointee.b_info.bootloader_args = XenMemory.copy(options + boot.bootloaderArguments)
     }
 
     /// Tells every tool to keep ended domains. libxl only stores these values. If xl ever watches the domain, xl leaves it to the agent.
