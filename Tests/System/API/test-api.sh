@@ -23,14 +23,14 @@ field() { "$python" -c 'import json, sys; print(eval(sys.argv[2], {"pool": json.
 query=$(field 'pool["servers"][0]["query"]')
 # The token is in the environment, because every user of the machine can read the arguments.
 OVM_TOKEN=$(field 'pool["token"]')
-export OVM_TOKEN
+export OVM_TOKEN SCHEMATHESIS_HOOKS=$here/hooks.py
 
 echo "seed $seed (SEED=$seed make test-all SUITES=api repeats it)"
 cd "$folder"
 status=0
-# Some requests replace the pool's certificates, so the client accepts any. Benchmarks measure the time of an answer.
+# Some requests replace the pool's certificates, so the client accepts any. The limits of time only end a request that hangs.
 timeout "$patience" "$schemathesis" --config-file "$here/schemathesis.toml" run "https://$query/openapi.json" \
-  --tls-verify false --checks all --exclude-checks max_response_time --seed "$seed" --max-examples "$examples" \
+  --tls-verify false --checks all --max-response-time 120 --seed "$seed" --max-examples "$examples" \
   --generation-database none --request-timeout 120 --no-color || status=$?
 [ "$status" -ne 124 ] || echo "The test took longer than $patience s. Raise PATIENCE or lower EXAMPLES." >&2
 if [ -n "${KEEP_LOG:-}" ]; then cp "$folder/p/alpha/agent.log" "$KEEP_LOG"; fi

@@ -131,7 +131,7 @@ package struct RestorePoolRequest: APIObject {
             Field("backup", .backupIdentifier, "The identifier of the backup that describes the lost pool. Default: the newest one."),
             Field("repository", .repositoryName, "The repository for all disks. Default: the one with the former name, if it exists."),
             Field("dryRun", "Whether to report only, and change nothing."),
-            Field("next", .natural, "`next` of the previous answer."),
+            Field("next", .whole(0...Int(Int32.max)), "`next` of the previous answer."),
         ])
 
     package init(target: String, backup: String? = nil, repository: String? = nil, dryRun: Bool? = nil) {

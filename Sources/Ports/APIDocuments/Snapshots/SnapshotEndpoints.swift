@@ -3,7 +3,7 @@ package enum SnapshotAPI {
     package static var listSnapshots: Endpoint<NoBody, Page<SnapshotDocument>> {
         Endpoint(
             .get, "/v1/snapshots", "The snapshots of the virtual machines that you see.", "The oldest comes first. They have no vm.cfg.",
-            kind: .list(by: .positive, hasHistory: true), query: [APIParameter("vm", .machineName, "only those of this virtual machine")],
+            kind: .list(by: .natural, hasHistory: true), query: [APIParameter("vm", .machineName, "only those of this virtual machine")],
             problems: [.notFound])
     }
 

@@ -39,7 +39,7 @@ extension APIOperation {
         let forms: [Substring: ValueForm] = [
             "servers": .serverName, "vms": .machineName, "rules": .ruleName, "accounts": .accountName, "groups": .groupName,
             "repositories": .repositoryName, "volumes": .volumeName, "templates": .templateName, "tags": .tagKey, "disks": .virtualDevice,
-            "cds": .virtualDevice, "snapshots": .machineName, "interfaces": .interfaceName,
+            "cds": .virtualDevice, "snapshots": .machineName, "interfaces": .interfaceName, "networks": .networkName,
         ]
         if resource == "backups" { return .backupIdentifier }
         if ["backup-targets", "backup-plans"].contains(resource) { return .backupName }

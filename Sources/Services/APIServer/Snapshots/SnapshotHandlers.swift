@@ -30,7 +30,7 @@ struct SnapshotHandlers: Handlers {
     let api: PoolAPI
 
     func listSnapshots(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<SnapshotDocument>> {
-        let page = try ListPage(request) { UInt64($0) }
+        let page = try ListPage<UInt64>(request)
         return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
             let only = try request.query["vm"].map { (name) throws(APIRefusal) in try state.machine(atPath: name) }
             let all = only.map(state.snapshots) ?? state.machines.flatMap(state.snapshots)

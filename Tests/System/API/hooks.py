@@ -1,0 +1,13 @@
+"""The hooks of schemathesis; see test-api.sh."""
+import json
+
+import schemathesis
+from schemathesis.openapi.checks import RejectedPositiveData
+
+
+@schemathesis.hook
+def filter_failure(context, failure, case, response):
+    """A problem with `refusal` comes from the rules of the pool. No schema can know the pool's state, such as the tags that a rule has."""
+    if isinstance(failure, RejectedPositiveData) and response.status_code == 400:
+        return "refusal" not in json.loads(response.content)
+    return True
