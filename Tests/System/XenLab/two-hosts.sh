@@ -53,14 +53,15 @@ thorough "PVH: pauses, continues and reboots" 'server=$(place pvh); pool vm paus
 # kept: prints the content of pv's disk as the NFS server has it.
 kept() { in_dom0 -2 "head -c 64 /disk/nfs/pv.img | tr -d '\\0'"; }
 step "PV: started, with a disk on NFS" 'machine pv pv "" "disk = [\"file:/nfs/pv.img,xvda,w\"]"; pool vm start pv; becomes pv Running; server=$(place pv); counts_on pv'
-# The guest writes 1, which stays in the cache of its server. On the other server it writes and flushes 2. Then the old server writes its
-# cache. The disk must still have 2.
+# The guest writes 1 without a flush. On the other server it writes and flushes 2. Then the old server writes whatever it has cached. The
+# disk must still have 2.
 step "PV: migrates suspended, disk is right" '
   from=$(place pv); in_dom0 -$from "types pv \"put 1\" \"has put 1\""
   arrived="in_dom0 \"types pv \\\"keep 2\\\" \\\"has kept 2\\\"\""; moves pv; in_dom0 -$from sync; [ "$(kept)" = 2 ]'
+# The disk has direct I/O. So a write without a flush reaches the NFS server at once, and needs no agent.
 step "PV: destroyed without an agent" '
-  at=$(place pv); in_dom0 -$at "types pv \"put 3\" \"has put 3\""; [ "$(kept)" = 2 ]
-  kill_agent $at; in_dom0 -$at "xl destroy pv"; [ "$(kept)" = 2 ]; start_agent $at; becomes pv Error; [ "$(kept)" = 3 ]; of pv cause'
+  at=$(place pv); kill_agent $at; in_dom0 -$at "types pv \"put 3\" \"has put 3\""; [ "$(kept)" = 3 ]
+  in_dom0 -$at "xl destroy pv"; start_agent $at; becomes pv Error; [ "$(kept)" = 3 ]; of pv cause'
 step "PV: stopped" 'pool vm stop pv --force; becomes pv PoweredOff; [ "$(domains pv $servers)" = 0 ]
   for id in $servers; do in_dom0 -$id "umount /nfs"; done'
 
