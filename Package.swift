@@ -359,7 +359,7 @@ let testTargets: [Target] = [
         of: "APIClient",
         alsoImport: [
             "AgentPorts", "PoolModel", "APIDocuments", "ServerEnvironment", "VMConfigFile", "OpenSSLTransport", "NIOCore", "NIOPosix",
-            "NIOHTTP1",
+            "NIOEmbedded", "NIOHTTP1",
         ]),
     tests(
         of: "OpenIDConnect",

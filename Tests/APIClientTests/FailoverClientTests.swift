@@ -1,5 +1,7 @@
 import APIDocuments
 import Foundation
+import NIOCore
+import NIOEmbedded
 import NIOHTTP1
 import NIOPosix
 import OpenSSLTransport
@@ -10,6 +12,8 @@ import Testing
 @Suite("A client of the query port")
 struct FailoverClientTests {
     private let pool: StandInPool
+    /// Its time passes only if a test says so.
+    private let clock = NIOAsyncTestingEventLoop()
     private let noMaster = StandInReply.answer(
         status: 503, headers: ["Retry-After": "1"], body: Self.problem(.noMaster, "No master is known."))
 
@@ -171,9 +175,10 @@ struct FailoverClientTests {
 
     @Test("after the timeout of one server, a read goes to the next one")
     func timesOut() async throws {
-        let slow = try await StandInServer(pool) { _, _ in .silence }
+        let slow = try await StandInServer(pool) { _, _ in silenceUntilTimeout() }
         let server = try await StandInServer(pool) { _, _ in .answer(status: 200, body: "{}") }
-        let client = try client(of: [slow, server]) { $0.attempt = .seconds(1) }
+        let client = try client(of: [slow, server])
+        await client.useAttemptClock(clock)
 
         _ = try await client.send(ClientRequest(.GET, "/v1/pool"))
 
@@ -184,9 +189,10 @@ struct FailoverClientTests {
 
     @Test("a write without a key is sent only once; if its answer is lost, the outcome is unknown", arguments: [true, false])
     func doesNotRepeatUnkeyedWrites(hangsUp: Bool) async throws {
-        let lossy = try await StandInServer(pool) { _, _ in hangsUp ? .hangUp : .silence }
+        let lossy = try await StandInServer(pool) { _, _ in hangsUp ? .hangUp : silenceUntilTimeout() }
         let other = try await StandInServer(pool) { _, _ in .answer(status: 200, body: "{}") }
-        let client = try client(of: [lossy, other]) { $0.attempt = .seconds(hangsUp ? 3_600 : 1) }
+        let client = try client(of: [lossy, other])
+        await client.useAttemptClock(clock)
 
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.POST, "/v1/vms")) }
 
@@ -301,6 +307,11 @@ struct FailoverClientTests {
         return FailoverClient(
             poolID: pool.identifier, tls: try pool.clientContext(), servers: servers.map(\.address), bearer: "secret",
             eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: limits)
+    }
+
+    private func silenceUntilTimeout() -> StandInReply {
+        Task { await clock.advanceTime(by: TimeAmount(ClientLimits().attempt)) }
+        return .silence
     }
 
     private func close(_ client: FailoverClient, _ servers: StandInServer...) async throws {

@@ -36,7 +36,7 @@ struct CommandTests {
     /// Runs a command that must succeed. On a busy machine, a waiting command may also print its progress.
     private func output(_ line: String) throws -> String {
         let outcome = try ovm(line)
-        #expect(outcome.status == 0 && !outcome.errors.contains("ovm: "), "\(line): \(outcome.status) \(outcome.errors)")
+        #expect(outcome.status == 0 && outcome.errors.isEmpty, "\(line): \(outcome.status) \(outcome.errors)")
         return outcome.output
     }
 

@@ -57,7 +57,7 @@ import Testing
                 \.storageOperations,
             ], in: settings)
 
-        #expect(runs.map(\.elections).reduce(0, +) > 2 * runs.count)
+        #expect(runs.allSatisfy { $0.elections > 2 })
     }
 
     @Test("machines migrate, resume and are dumped, and servers are declared dead")

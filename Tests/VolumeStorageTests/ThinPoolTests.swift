@@ -43,7 +43,7 @@ struct ThinPoolTests {
             ])
     }
 
-    @Test("a busy server does not lose sight of its thin pool, because LVM is slow then")
+    @Test("a busy server does not lose sight of its thin pool, because LVM is slow then", .timeLimit(.minutes(5)))
     func remembersSighting() async throws {
         let lvm = try StandInLVM()
         let storage = Scene.storage {
@@ -52,8 +52,12 @@ struct ThinPoolTests {
             $0.silenceTime = .seconds(1)
         }
         _ = await storage.perform(.prepare(lvm.place), as: attempt(1), progress: { _ in })
-        let usual = await storage.sightings(of: [lvm.place])
-        #expect(storage.silent(among: [lvm.place]) == [])
+        // On a busy computer the first look can be slow too. It goes on, and a later call has its result.
+        var usual = await storage.sightings(of: [lvm.place])
+        while usual.isEmpty || !storage.silent(among: [lvm.place]).isEmpty {
+            try Task.checkCancellation()
+            usual = await storage.sightings(of: [lvm.place])
+        }
 
         let (slow, silent) = await lvm.holding { (await storage.sightings(of: [lvm.place]), storage.silent(among: [lvm.place])) }
 

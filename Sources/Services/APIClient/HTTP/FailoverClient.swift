@@ -29,6 +29,8 @@ package actor FailoverClient {
     var olderSource: NetworkAddress?
     /// The clock for the timeout of all attempts together.
     private var now: @Sendable () -> ContinuousClock.Instant = { ContinuousClock.now }
+    /// The clock for the timeout of one attempt; nil for the event loop of its connection.
+    private var attemptClock: (any EventLoop)?
 
     /// - Parameters:
     ///   - servers: the servers, in the order in which they are tried.
@@ -136,7 +138,7 @@ package actor FailoverClient {
         let address = servers.place(of: named)
         let head = requestHead(request, address)
         let connection = try await connection(to: address)
-        let (answer, body) = try await connection.exchange(head, body: request.body, limits: limits)
+        let (answer, body) = try await connection.exchange(head, body: request.body, limits: limits, clock: attemptClock)
         if await connection.isReusable() { idle[address, default: []].append(connection) }
         return ClientResponse(status: Int(answer.status.code), headers: answer.headers, body: body)
     }
@@ -213,6 +215,9 @@ package actor FailoverClient {
 
     /// Lets a test decide when the timeout of all attempts is over.
     func useClock(_ now: @escaping @Sendable () -> ContinuousClock.Instant) { self.now = now }
+
+    /// Lets a test decide when the timeout of one attempt is over.
+    func useAttemptClock(_ clock: any EventLoop) { attemptClock = clock }
 
     func remember(_ address: NetworkAddress) { lastGood = address }
 

@@ -50,10 +50,12 @@ final class HTTPConnection: Sendable {
     }
 
     /// Sends a request, and reads the complete answer.
+    ///
+    /// - Parameter clock: the event loop whose time counts for the timeout; nil for that of the connection.
     func exchange(
-        _ head: HTTPRequestHead, body: ByteBuffer?, limits: ClientLimits
+        _ head: HTTPRequestHead, body: ByteBuffer?, limits: ClientLimits, clock: (any EventLoop)? = nil
     ) async throws(AttemptFailure) -> (HTTPResponseHead, Data) {
-        let timer = schedule(after: limits.attempt)
+        let timer = schedule(after: limits.attempt, on: clock)
         defer { timer.cancel() }
         let answer = try await begin(head, body: body)
         return (answer, try await readAll(limit: limits.responseBytes))
@@ -84,7 +86,7 @@ final class HTTPConnection: Sendable {
     ///
     /// - Parameter patience: the timeout for this piece; nil for none.
     func nextPiece(timeout: Duration? = nil) async throws(AttemptFailure) -> ByteBuffer? {
-        let timer = timeout.map(schedule(after:))
+        let timer = timeout.map { schedule(after: $0, on: nil) }
         defer { timer?.cancel() }
         let promise = channel.eventLoop.makePromise(of: ByteBuffer?.self)
         let handler = handler
@@ -103,11 +105,13 @@ final class HTTPConnection: Sendable {
         }
     }
 
-    private func schedule(after time: Duration) -> Scheduled<Void> {
+    private func schedule(after time: Duration, on clock: (any EventLoop)?) -> Scheduled<Void> {
         let handler = handler
-        return channel.eventLoop.scheduleTask(in: TimeAmount(time)) {
+        let timer = (clock ?? channel.eventLoop).scheduleTask(in: TimeAmount(time)) {}
+        timer.futureResult.hop(to: channel.eventLoop).whenSuccess {
             handler.value.giveUp(.lost(cause: "no complete answer arrived within \(SentenceText.span(time))"))
         }
+        return timer
     }
 
     private func wait<Value: Sendable>(for future: EventLoopFuture<Value>) async throws(AttemptFailure) -> Value {
