@@ -32,7 +32,8 @@ struct SampleTests {
         let printed = try Scene.libxl(plan)
 
         #expect(printed["c_info"]["type"].text == "pv" && printed["b_info"]["bootloader"].text == PygrubLauncher.path)
-        #expect(printed["b_info"]["bootloader_args"][0].text == "--args=console=hvc0 xencons=tty" && printed["b_info"]["kernel"].value == nil)
+        #expect(printed["b_info"]["bootloader_args"][0].text == "--args=console=hvc0 xencons=tty")
+        #expect(printed["b_info"]["kernel"].value == nil)
         #expect(printed["disks"][0]["pdev_path"].text == "/OVS/running_pool/12_web01/System.img")
         #expect(printed["nics"].count == 2)
         #expect(printed["vfbs"].count == 1 && printed["vkbs"].count == 1 && printed["vfbs"][0]["vnc"]["passwd"].value == nil)
