@@ -398,6 +398,9 @@ let testTargets: [Target] = [
     .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + whole),
 ]
 
+/// `OVM_TESTS="AlertingTests BackupsTests"` leaves the other tests out. SwiftPM would build them all, also for a filtered run.
+let chosenTests = testTargets.filter { Context.environment["OVM_TESTS"]?.split(separator: " ").contains($0.name[...]) ?? true }
+
 let package = Package(
     name: "ovm",
     products: [.executable(name: "ovm", targets: ["ovm"])],
@@ -411,6 +414,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: core + ports + adapters + services + executables + testTargets,
+    targets: core + ports + adapters + services + executables + chosenTests,
     swiftLanguageModes: [.v6]
 )
