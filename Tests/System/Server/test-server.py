@@ -141,7 +141,7 @@ class Test:
             expect(sorted(machines, key=lambda name: os.path.getmtime(logs[name])), machines)
 
     def cloud_guest(self, host):
-        """Debian needs hours in two layers of emulation. So the pool makes the disk and the first-boot image, and plain QEMU boots them."""
+        """Debian is slow in two layers of emulation. So the pool makes the disk and the first-boot image, and plain QEMU boots them."""
         with step(host.name, "a machine is made from a cloud image"):
             host.shell("ovm template import cloud.qcow2 --name debian; ovm vm create shop --template debian --ssh-key key.pub")
             disks = re.findall(r"/OVS/[\w./-]+", host.shell("ovm vm show shop --config"))
