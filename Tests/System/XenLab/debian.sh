@@ -101,8 +101,9 @@ needs "three computers boot" 'for id in $servers; do ./boot.sh erase $id; done
 needs "the third one serves XFS by NFS" 'in_dom0 -3 "modprobe xfs; mkfs.xfs -q /dev/spare; mkdir /disk/nfs
     mount -t xfs /dev/spare /disk/nfs; mkdir /disk/nfs/pool; serve_nfs"
   for id in 1 2; do in_dom0 -$id "mount_nfs 3; modprobe -a tun xen-blkfront"; done'
-needs "it joins the VLAN, with a key" 'ssh-keygen -q -t ed25519 -N "" -f "$work/id_ed25519"; ./copy-in.sh 3 "$work/id_ed25519" /root/.ssh
-  in_dom0 -3 "ip link add link xenbr0 name office up mtu 1500 type vlan id 20; ip addr add 10.0.20.1/24 dev office; chown -R 0 .ssh
+needs "it joins the VLAN, with a key" 'ssh-keygen -q -t ed25519 -N "" -f "$work/id_ed25519"; ./copy-in.sh 3 "$work/id_ed25519" /disk
+  in_dom0 -3 "ip link add link xenbr0 name office up mtu 1500 type vlan id 20; ip addr add 10.0.20.1/24 dev office
+    mkdir -p .ssh; mv /disk/id_ed25519 .ssh/; chown -R 0 .ssh
     printf \"%s\\n\" \"StrictHostKeyChecking accept-new\" \"BatchMode yes\" \"LogLevel ERROR\" \"ConnectTimeout 300\" > .ssh/config"'
 needs "the program is copied to the servers" 'for id in 1 2; do ./run-binary.sh --copy-only $id "$program"; done'
 needs "a pool is created" 'found; start_agent 1'
