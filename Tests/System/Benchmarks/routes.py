@@ -18,7 +18,9 @@ VERBOSE=1 prints each measurement.
 """
 import argparse, collections, concurrent.futures, hashlib, http.client, itertools, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Chaos"))
 from bench import Client, Pool, fill
+from servers import enter_namespaces, run
 
 GOAL_SECONDS, AT_ONCE, TAGS, OTHERS = 0.02, 120, 32_000, 900
 # The seconds that a client waits. One account computes on one thread, so 120 views of the past take minutes.
@@ -240,6 +242,9 @@ def main():
     parser.add_argument("--only", default="")
     parser.add_argument("--json")
     options = parser.parse_args()
+    # The examples of the document name other computers. The agents must not reach them.
+    enter_namespaces()
+    run("ip", "link", "set", "lo", "up")
     folder = tempfile.mkdtemp(prefix="ovm-bench-")
     pool = Pool(os.path.abspath(options.program), folder)
     # One route replaces the authority.

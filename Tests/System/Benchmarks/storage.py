@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Measures the storage of a pool of three real agents on XFS, and the usual tools in the same run.
 
-usage: storage.py OVM [--gibibytes 10] [--mebibytes 1024] [--repeats 3] [--folder /var/tmp] [--json FILE]
+usage: storage.py OVM [--gibibytes 10] [--mebibytes 512] [--repeats 3] [--folder /var/tmp] [--json FILE]
 
 --gibibytes is the size of the template, and --mebibytes that of each image and upload. The repository is a new XFS file system on a loop
-device in --folder, which needs 71 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
+device in --folder, which needs 48 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
 
 All programs take turns. The pool's results are on the disk when they count. Those of `qemu-img convert` alone are only in memory, so the
 table also has it with `sync`. The pool's speed limit is off, except for the rows about a running machine. Prints a table, and writes it as
@@ -294,7 +294,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
     parser.add_argument("--gibibytes", type=int, default=10)
-    parser.add_argument("--mebibytes", type=int, default=1024)
+    parser.add_argument("--mebibytes", type=int, default=512)
     parser.add_argument("--repeats", type=int, default=3)
     parser.add_argument("--folder", default="/var/tmp")
     parser.add_argument("--json")
