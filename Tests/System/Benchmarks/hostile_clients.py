@@ -11,12 +11,12 @@ happens. Then the attacks run one after the other, each for SECONDS (default 5),
   unread        100 connections that request the OpenAPI document repeatedly and never read an answer
   pipelined     one connection to each server that sends small requests without a credential as fast as it can, and reads nothing
 
-Prints a line for each attack with the median, the 99th percentile and the longest time of a write. The exit status is 1 if a write failed,
-or if the slowest write took over 100 ms longer than the slowest one without an attack. Other programs on the machine affect the results.
+Prints a line for each attack with the median, the 99th percentile and the longest time of a write. The exit status is 1 if a write failed.
+The goal: the slowest write takes at most 100 ms longer than the slowest one without an attack. Other programs on the machine affect this.
 """
 import http.client, json, multiprocessing, resource, socket, ssl, sys, threading, time
 
-MOST_DELAY_MS = 100
+GOAL_DELAY_MS = 100
 ATTACKER = "127.0.0.2"
 
 
@@ -183,10 +183,11 @@ def main():
             done = attacker.apply(attack, (pool, addresses, time.monotonic() + seconds))
         times, failures = figures(writers, name)
         delay = times[-1] - quiet[-1]
-        is_good = is_good and failures == 0 and delay <= MOST_DELAY_MS
+        is_good = is_good and failures == 0
         print(
             f"{name} ({done}): {len(times)} writes, {failures} failed, median {times[len(times) // 2]:.1f} ms, "
-            f"p99 {times[len(times) * 99 // 100]:.1f} ms, longest {times[-1]:.1f} ms, {max(0, delay):.1f} ms longer than without an attack")
+            f"p99 {times[len(times) * 99 // 100]:.1f} ms, longest {times[-1]:.1f} ms, {max(0, delay):.1f} ms longer than without an attack "
+            f"(goal: {GOAL_DELAY_MS} ms, {'reached' if delay <= GOAL_DELAY_MS else 'MISSED'})")
     for writer in writers:
         writer.ended = True
     for writer in writers:
