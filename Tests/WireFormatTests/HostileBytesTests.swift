@@ -43,14 +43,21 @@ import WireFormat
 
     @Test("a relayed message has no relayed message inside, however deep")
     func nestedRelays() throws {
-        var message = PeerMessage.progressWanted
-        for _ in 0..<1_000 { message = .relay(message, to: ServerID(2)) }
-        let nested = PeerMessage.relay(.relay(.progressWanted, to: ServerID(2)), to: ServerID(3))
+        let once = relayed(try PeerFrameCoding.encode(.message(.progressWanted)))
+        #expect(once == (try PeerFrameCoding.encode(.message(.relay(.progressWanted, to: ServerID(2))))))
+        // The encoder calls itself for each level, and would use up the stack of the test.
+        let deep = (0..<1_000).reduce(once) { frame, _ in relayed(frame) }
 
-        for message in [nested, message] {
-            let bytes = try PeerFrameCoding.encode(.message(message))
+        for bytes in [relayed(once), deep] {
             #expect(throws: WireError.self) { try PeerFrameCoding.decode(bytes) }
         }
+    }
+
+    /// The bytes of a frame that asks to relay this frame to server 2: `PeerFrame.relay` in pool.proto.
+    private func relayed(_ frame: [UInt8]) -> [UInt8] {
+        func varint(_ value: Int) -> [UInt8] { value < 0x80 ? [UInt8(value)] : [UInt8(value & 0x7f | 0x80)] + varint(value >> 7) }
+        func field(_ number: Int, _ bytes: [UInt8]) -> [UInt8] { varint(number << 3 | 2) + varint(bytes.count) + bytes }
+        return field(85, [0x08, 2] + field(2, frame))
     }
 
     @Test("a changed entry never causes a crash")
