@@ -79,9 +79,11 @@ simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)
 
 chaos: ## Kill, stop and cut off real agents and holders, then judge the history (DURATION=600 SEED=7 SERVERS=3 PROFILE=fast)
-bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
-chaos bench bench-peers bench-xen:
+chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
+
+bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
+	@Tests/System/run_all.py --show bench-pool bench-api bench-data
 
 clean: ## Delete everything that was built
 	rm -rf --one-file-system .build .build-check .build-thread .build-address .build-fuzz
