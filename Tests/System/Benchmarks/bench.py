@@ -228,6 +228,10 @@ def run(system, operation, clients, is_other, seconds):
     if not found:
         sys.exit(f"wrk gave no result: {output}")
     result = json.loads(found.group(1))
+    if result["requests"] == 0:
+        # The connections of a short run can need all its time on a busy computer.
+        print(f"{system.name} has answered no request in {seconds} s.", file=sys.stderr)
+        return run(system, operation, clients, is_other, seconds * 2) if seconds < 16 else sys.exit(1)
     return {
         "rate": result["requests"] / result["seconds"], "p50Milliseconds": result["p50_us"] / 1000, "p99Milliseconds": result["p99_us"] / 1000,
         "serverMicroseconds": servers / result["requests"] * 1e6, "failed": result["failed"],
