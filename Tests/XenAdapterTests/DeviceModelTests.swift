@@ -12,7 +12,7 @@ import XenAdapter
         #expect(build["type.hvm"]["vkb_device"].flag == false)
     }
 
-    @Test("disks are opened for writing at the start, and only the limit for image files is lifted")
+    @Test("disks are opened for writing at the start, a screen fits into a file, and only image files have no limit")
     func launches() throws {
         let own = "printf '%s\\n' \"$(ulimit -f)\""
         let script = DeviceModelLauncher.text.replacing("exec \(XenDomainTypes.deviceModel)", with: "\(own); printf '%s\\n'")
@@ -27,11 +27,13 @@ import XenAdapter
             return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
         }
 
+        // The shell counts blocks of 512 bytes.
+        let limit = String((256 << 20) / 512)
         let cd = "if=none,readonly=on,id=ide-5632,file=/a b.iso,format=raw"
-        #expect(try launched("-drive", "file=/dev/vg/a,if=ide", cd) == ["512", "-drive", "file=/dev/vg/a,if=ide,auto-read-only=off", cd])
+        #expect(try launched("-drive", "file=/dev/vg/a,if=ide", cd) == [limit, "-drive", "file=/dev/vg/a,if=ide,auto-read-only=off", cd])
         #expect(try launched("-drive", "file=/a b.img,if=ide") == ["unlimited", "-drive", "file=/a b.img,if=ide,auto-read-only=off"])
-        #expect(try launched("file=/dev/dm-3") == ["512", "file=/dev/dm-3,auto-read-only=off,cache.writeback=off"])
-        #expect(try launched("-machine", "none,accel=xen") == ["512", "-machine", "none,accel=xen", "-run-with", "user=65534:65534"])
+        #expect(try launched("file=/dev/dm-3") == [limit, "file=/dev/dm-3,auto-read-only=off,cache.writeback=off"])
+        #expect(try launched("-machine", "none,accel=xen") == [limit, "-machine", "none,accel=xen", "-run-with", "user=65534:65534"])
     }
 
     @Test(

@@ -5,7 +5,8 @@ import Glibc
 /// - After a resume or a migration, QEMU opens each disk once more when the guest may write to it. A restricted QEMU cannot reach the path
 ///   any more. Without `auto-read-only`, it opens the disk for writing at its start.
 /// - libxl lets a restricted device model write only the first 256 KiB of any file. Linux ends the process when the guest writes beyond
-///   that, for example while it boots. So there is no limit if a disk is a file.
+///   that, for example while it boots. So there is no limit if a disk is a file. Otherwise it is 256 MiB, because QEMU 10 keeps the
+///   picture of the screen in a memory file.
 /// - The writes of an emulated controller to a device of `HotplugScript` go through Domain-0's cache at once. Direct I/O is no choice:
 ///   Linux refuses it for the memory of a guest, so a controller's DMA fails. UEFI and Windows without Xen's drivers use DMA.
 /// - Xen 4.20 first starts QEMU with the machine `none`, to ask for its options. That process deletes its command socket when it ends,
@@ -21,16 +22,18 @@ package struct DeviceModelLauncher: Sendable {
     package static let text = """
         #!/bin/sh
         # Written by the ovm agent: see DESIGN.md of XenAdapter.
+        blocks=524288
         for argument; do
           shift
           case $argument in
             file=/dev/dm-*) argument=$argument,auto-read-only=off,cache.writeback=off ;;
             file=/dev/*) argument=$argument,auto-read-only=off ;;
-            file=*) argument=$argument,auto-read-only=off; ulimit -f unlimited ;;
+            file=*) argument=$argument,auto-read-only=off; blocks=unlimited ;;
             none,accel=xen) set -- "$@" "$argument" -run-with; argument=user=65534:65534 ;;
           esac
           set -- "$@" "$argument"
         done
+        ulimit -f $blocks
         exec \(XenDomainTypes.deviceModel) "$@"
 
         """
