@@ -56,6 +56,10 @@ def present_files():
     return digest.hexdigest(), git("rev-parse", "--short=8", "HEAD").strip() + ("+" if git("status", "--porcelain", *others) else "")
 
 
+def read_suites():
+    return tomllib.loads((ROOT / "Tests/System/suites.toml").read_text())
+
+
 def read_progress():
     return json.loads(PROGRESS.read_text()) if PROGRESS.exists() else {}
 
@@ -86,12 +90,14 @@ def make_due(names):
         replace(PROGRESS, json.dumps({name: entry for name, entry in read_progress().items() if name not in names}))
 
 
-def record(suites, name, digest, commit, result, seconds):
+def record(name, digest, commit, result, seconds):
     """Changes the line of one suite. The other lines keep their commit and their result."""
     if present_files()[0] != digest:
         digest = None
         commit = commit.rstrip("+") + "+"
     with only_writer():
+        # A suite that was added during this run may have a line already.
+        suites = read_suites()
         rows = dict(re.findall(r"(?m)^\| `([\w-]+)` \| [^|]* \| (.*) \|$", PAGE.read_text() if PAGE.exists() else ""))
         rows[name] = f"{commit} | {result if result == PASSED else f'**{result}**'} | {clock(seconds)}"
         lines = [f"| `{each}` | {suite['proves']} | {rows.get(each, '- | **never run** | -')} |\n" for each, suite in suites.items()]
@@ -145,7 +151,7 @@ class Runner:
 
 
 def main(arguments):
-    suites = tomllib.loads((ROOT / "Tests/System/suites.toml").read_text())
+    suites = read_suites()
     wanted = [name for name in arguments if name != "--show"]
     if unknown := [name for name in wanted if name not in suites]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test-all SUITES=NAME` with one of: {' '.join(suites)}")
@@ -185,7 +191,7 @@ def main(arguments):
         if result != PASSED:
             runner.print_failure(log)
         if not runner.is_shown and not variations:
-            record(suites, name, digest, commit, result, seconds)
+            record(name, digest, commit, result, seconds)
     if failed:
         sys.exit(f"Not passed: {', '.join(failed)}. After a fix, run: make test-all SUITES='{' '.join(failed)}'")
 
