@@ -1,4 +1,5 @@
 """A real pool whose agents serve the pages, and a browser. All tests share them."""
+import functools
 import json
 import os
 import re
@@ -128,8 +129,16 @@ def browser(playwright):
 
 @pytest.fixture(scope="session")
 def login(browser, pool):
-    """The cookie of a session, so that only one test has to log in by hand."""
-    return log_in(browser, pool)
+    """Gives the cookie of a session, so that only one test has to log in by hand.
+
+    The pool allows some changes only in the first ten minutes of a session. So a test never gets a session that is older than two.
+    """
+
+    @functools.lru_cache(maxsize=1)
+    def session(_period):
+        return log_in(browser, pool)
+
+    return lambda: session(time.monotonic() // 120)
 
 
 class Screen:
@@ -159,7 +168,7 @@ def tab(browser, pool, login):
     contexts = []
 
     def make(**options):
-        standard = {"storage_state": login, "ignore_https_errors": True, "viewport": {"width": 1360, "height": 860}}
+        standard = {"storage_state": login(), "ignore_https_errors": True, "viewport": {"width": 1360, "height": 860}}
         contexts.append(browser.new_context(**(standard | options)))
         return Screen(contexts[-1], pool.address)
 

@@ -68,6 +68,8 @@ def test_unknown_machine(tab, pool, halted):
         pytest.skip("the browser needs this server")
     screen = tab()
     page = screen.open(f"vms/{name}")
+    # The page connects to the display for its picture. That must be over before the server stops.
+    expect(page.locator(".screen-picture img")).to_be_visible()
     halted(server)
     expect(page.get_by_text(f"Nobody knows whether {name} runs")).to_be_visible(timeout=30000)
     expect(page.get_by_text("declare it dead")).to_be_visible()
