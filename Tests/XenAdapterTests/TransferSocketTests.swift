@@ -11,7 +11,7 @@ import Testing
 private final class Stream: TransferStream {
     private struct State {
         var written = 0
-        var sum = 0
+        var intact = 0
         var rest: Int
         var failure: TransferFailure?
         var failsAfter: Int?
@@ -21,7 +21,8 @@ private final class Stream: TransferStream {
     private let state: Mutex<State>
     private let breaks = AsyncStream.makeStream(of: Never.self)
 
-    var written: (count: Int, sum: Int) { state.withLock { ($0.written, $0.sum) } }
+    /// `intact` counts the bytes of those writes that had only the bytes of `Libxl.write`.
+    var written: (count: Int, intact: Int) { state.withLock { ($0.written, $0.intact) } }
 
     /// - Parameters:
     ///   - brings: the number of bytes that the stream provides.
@@ -47,7 +48,8 @@ private final class Stream: TransferStream {
         let isOver = state.withLock { state in
             if let most = state.failsAfter, state.written + bytes.count > most { return true }
             state.written += bytes.count
-            state.sum += bytes.reduce(0) { $0 + Int($1) }
+            // A loop over the bytes would take a minute with a sanitizer.
+            if Data(bytes) == Data(repeating: 2, count: bytes.count) { state.intact += bytes.count }
             return false
         }
         guard isOver else { return }
@@ -140,7 +142,7 @@ private func openSockets() throws -> Set<String> {
                 }
                 return count == Self.megabytes ? .done : .failed(cause: "It wrote \(count).")
             }
-            #expect(result == .done && stream.written == (Self.megabytes, 2 * Self.megabytes))
+            #expect(result == .done && stream.written == (Self.megabytes, Self.megabytes))
         }
     }
 
