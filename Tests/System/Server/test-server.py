@@ -141,25 +141,30 @@ class Test:
             expect(sorted(machines, key=lambda name: os.path.getmtime(logs[name])), machines)
 
     def cloud_guest(self, host):
-        """Debian is slow in two layers of emulation. So the pool makes the disk and the first-boot image, and plain QEMU boots them."""
+        """Debian is slow in two layers of emulation. So the pool makes the disk and the seed image, and plain QEMU boots them."""
         with step(host.name, "a machine is made from a cloud image"):
-            host.shell("ovm template import cloud.qcow2 --name debian; ovm vm create shop --template debian --ssh-key key.pub")
+            host.shell("ovm template import cloud.qcow2 --name debian")
+            host.shell("ovm vm create shop --template debian --memory 512M --ssh-key key.pub --start")
+            # The seed image exists only in the memory of the server, and only while the machine runs.
+            host.shell(f"cp /run/xen/ovm-seeds/{host.becomes('shop', 'Running')['uuid']}.iso seed.iso")
+            mac = re.search(r"(\w\w:){5}\w\w", host.shell("xl network-list shop"))[0]
+            host.shell("ovm vm stop shop --force --yes")
             disks = re.findall(r"/OVS/[\w./-]+", host.shell("ovm vm show shop --config"))
-            expect(len(disks), 2)
+            expect(len(disks), 1)
             self.go_down(host, "poweroff", [])
             with host.mounted() as (root, _):
-                for disk, name in zip(disks, ["shop.img", "seed.iso"]):
-                    run("cp", "--sparse=always", root / disk[1:], self.work / name)
+                run("cp", "--sparse=always", root / disks[0][1:], self.work / "shop.img")
+                shutil.copy(root / "root/seed.iso", self.work)
 
         with step("shop", "Debian boots from that disk, cloud-init sets it up, and ssh logs in"):
             port = free_port()
             guest = subprocess.Popen(
                 ["qemu-system-x86_64", "-accel", "tcg", "-m", "512", "-nodefaults", "-display", "none", "-serial", f"file:{self.work}/shop.log",
                  "-drive", f"file={self.work}/shop.img,format=raw,if=virtio", "-drive", f"file={self.work}/seed.iso,format=raw,if=virtio",
-                 "-netdev", f"user,id=card,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22", "-device", "virtio-net-pci,netdev=card,romfile=",
-                 "-device", "virtio-rng-pci"], stdin=subprocess.DEVNULL)
+                 "-netdev", f"user,id=card,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
+                 "-device", f"virtio-net-pci,netdev=card,romfile=,mac={mac}", "-device", "virtio-rng-pci"], stdin=subprocess.DEVNULL)
             try:
-                expect(until("ssh", lambda: ssh(self.work / "key", port, "debian", "hostname"), pause=5).strip(), "shop")
+                expect(until("ssh", lambda: ssh(self.work / "key", port, "ovm", "hostname"), pause=5).strip(), "shop")
             finally:
                 guest.kill()
                 guest.wait()
