@@ -34,6 +34,18 @@ struct DemoTests {
         #expect(try processes().isEmpty)
     }
 
+    @Test("the agents and the client need none of the capabilities of root")
+    func needsNoCapability() throws {
+        // Another user has none anyway, and may not change this set.
+        let option = geteuid() == 0 ? "--bounding-set=-all" : "--no-new-privs"
+
+        let demo = try scene.start(
+            option, try ProgramScene.executable, "pool", "demo", "--dir", folder, "--once", "--servers", "1", program: "/usr/bin/setpriv")
+        demo.waitUntilExit()
+
+        #expect(demo.terminationStatus == 0)
+    }
+
     @Test("a pool that is left running has a pool.json, answers, and is stopped with --stop")
     func detaches() throws {
         let outcome = try scene.run("pool", "demo", "--dir", folder, "--detach")

@@ -30,9 +30,7 @@ final class HTTPConnection: Sendable {
         var tlsLimits = TLSLimits()
         tlsLimits.handshakeTimeout = limits.connect
         let wanted = tlsLimits
-        let bootstrap = ClientBootstrap(group: group)
-            .connectTimeout(TimeAmount(limits.connect))
-            .channelOption(.socketOption(.tcp_nodelay), value: 1)
+        let bootstrap = ClientBootstrap(group: group).connectTimeout(TimeAmount(limits.connect))
         do {
             let opening = try await bootstrap.connect(host: address.host, port: address.port) { channel in
                 channel.eventLoop.makeCompletedFuture { try Opening(on: channel, tls: tls, limits: wanted) }

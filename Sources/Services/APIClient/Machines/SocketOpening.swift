@@ -31,7 +31,6 @@ struct SocketOpening: Sendable {
         let outcome = loop.makePromise(of: Outcome.self)
         let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(limits.connect))
-            .channelOption(.socketOption(.tcp_nodelay), value: 1)
             // Keepalive detects a server that has lost its power, because such a server does not close the connection.
             .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelInitializer { channel in
