@@ -44,6 +44,13 @@ struct DeviceTests {
         #expect(try self.printed(LibxlInterface(numbered, library: XenLibrary()).json)["devid"].number == 4)
     }
 
+    @Test("a rate with more bytes in its interval than libxl can count gets the highest value")
+    func hugeRate() throws {
+        let plan = try InterfacePlan(element: "mac=00:16:3e:00:00:01,rate=500000000Gb/s@4000s")
+
+        #expect(plan.bytesPerInterval == .max)
+    }
+
     @Test("an interface without a MAC address and an unreadable device are rejected with a solution")
     func refuses() {
         for element in ["bridge=b1", "mac=x", "mac=00:16:3e:00:00:01\0"] {

@@ -104,8 +104,9 @@ package struct InterfacePlan: Hashable, Sendable {
         mtu = interface.mtu
         isTrusted = interface.isTrusted
         if let rate = interface.rate {
-            let product = rate.bytesPerSecond.multipliedFullWidth(by: rate.intervalMicroseconds)
-            bytesPerInterval = UInt64(max(1, 1_000_000.dividingFullWidth(product).quotient))
+            // A request can name more bytes than 64 bits hold. No link is that fast, so the highest value has the same effect.
+            let bytes = UInt128(rate.bytesPerSecond) * UInt128(rate.intervalMicroseconds) / 1_000_000
+            bytesPerInterval = UInt64(clamping: max(1, bytes))
             intervalMicroseconds = UInt32(clamping: rate.intervalMicroseconds)
         }
         // Open vSwitch expects the VLAN in the name of the bridge. Any other `vlan` has selected a network of the pool.
