@@ -21,7 +21,7 @@ private func accepted(_ bytes: [UInt8]) -> DomainConfiguration? {
     do {
         return try DomainConfigurationText.parse(bytes: bytes, file: "fuzz.cfg")
     } catch {
-        precondition(error.line >= 1 && error.column >= 1 && !error.cause.isEmpty && !error.cure.isEmpty, "no place: \(error.message)")
+        precondition(error.line >= 1 && error.column >= 1 && !error.cause.isEmpty && !error.remedy.isEmpty, "no place: \(error.message)")
         return nil
     }
 }
