@@ -177,10 +177,7 @@ import WireFormat
         let second = try await TestAgent.start(2, of: pool)
         second.network.setPeers([try unreachablePeer(1)])
 
-        for _ in 1...20 {
-            first.network.setPeers([])
-            try first.knows([second])
-        }
+        await first.network.removeAndAdd(try second.description(), times: 20)
 
         try await eventually("not connected") { first.events.count(.connected(ServerID(2))) == 2 }
         try await eventually("there are too many connections") { await first.connectionCount == 2 }
@@ -203,6 +200,14 @@ import WireFormat
 }
 
 extension PeerNetwork {
+    /// Runs in one turn of the event loop. From another thread, a connection could be opened between two of the changes.
+    fileprivate func removeAndAdd(_ peer: PeerDescription, times: Int) {
+        for _ in 1...times {
+            setPeersNow([])
+            setPeersNow([peer])
+        }
+    }
+
     /// Whether the agent is connecting to the peer on both channels.
     fileprivate func isConnecting(to server: ServerID) -> Bool {
         let links = outgoing.filter { $0.key.server == server }.values
