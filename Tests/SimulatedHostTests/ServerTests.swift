@@ -104,6 +104,7 @@ struct ServerTests {
     @Test("domains and running operations survive the agent")
     func outlivesAgent() async throws {
         try await withServedHost(durations: #"{"create":[200,200]}"#) { (host, client) async throws in
+            #expect(try await client.control(.inject(.create, .answersLate(by: .seconds(3_600)))) == nil)
             let agent = try await host.client()
             let specification = try Scene.specification(1)
             let abandoned = Task { await agent.perform(.createPaused(specification)) }

@@ -167,7 +167,7 @@ struct UploadNetworkTests {
         let channel = try await port.connect()
         try await channel.executeThenClose { _, outbound in
             try await outbound.write(ByteBuffer(bytes: head("PATCH", task, length: file.count)))
-            try await outbound.write(ByteBuffer(bytes: file.prefix(3 * 1_048_576 + 1_000)))
+            try await outbound.write(ByteBuffer(bytes: file.prefix(5 * 524_288 + 1_000)))
             while !isStored() { await Task.yield() }
         }
     }
@@ -183,7 +183,8 @@ struct UploadNetworkTests {
             let task = TaskID(try #require(made.task))
             volumes.expect(task)
 
-            try await sendPart(of: file, task, to: port) { volumes.content(of: task).count > 1_048_576 }
+            // When a client closes, SwiftNIO reads all that the kernel holds. So less than one part is left at that moment.
+            try await sendPart(of: file, task, to: port) { volumes.content(of: task).count >= 2 * APILimits.uploadPartBytes }
             // The rest of what arrived is stored when the server notices the end of the connection.
             let deadline = ContinuousClock.now + .seconds(20)
             while volumes.parts.last ?? .max >= APILimits.uploadPartBytes, ContinuousClock.now < deadline { await Task.yield() }
