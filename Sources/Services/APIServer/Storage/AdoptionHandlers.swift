@@ -13,9 +13,23 @@ struct AdoptionHandlers: Handlers {
         Route(API.adoptRepository, adoptRepository)
     ]
 
+    /// Each request reads the descriptions of all machines. Many at once would leave the agent no processor for its heartbeats.
+    static let mostAtOnce = 3
+
     let api: PoolAPI
 
     func adoptRepository(_ request: APIRequest, _ wanted: AdoptRepositoryRequest) async throws(APIRefusal) -> Reply<AdoptionDocument> {
+        let ticket = try await callers.keepPermit(
+            among: api.surveyLimit, for: try await callers.caller(of: request), "adoptions at once",
+            remedy: "Wait until one of them has an answer, then try again.")
+        _ = await api.surveyLimit.take(ticket)
+        let result: Result<Reply<AdoptionDocument>, APIRefusal>
+        do { result = .success(try await adopt(request, wanted)) } catch { result = .failure(error) }
+        await api.surveyLimit.leave(ticket)
+        return try result.get()
+    }
+
+    private func adopt(_ request: APIRequest, _ wanted: AdoptRepositoryRequest) async throws(APIRefusal) -> Reply<AdoptionDocument> {
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         let read = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
             let repository = try state.repository(atPath: request.parameter("name"))
