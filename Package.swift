@@ -161,7 +161,9 @@ let adapters: [Target] = [
         ], settings: xenHeaders),
     module(
         "LeaseDevices", layer: "Adapters",
-        mayImport: ["AgentPorts", "AgentCore", "Leases", "PoolModel", "ServerEnvironment", "SystemBasics", "CLinuxFiles"]),
+        mayImport: [
+            "AgentPorts", "AgentCore", "Leases", "OpenSSLTransport", "PoolModel", "ServerEnvironment", "SystemBasics", "CLinuxFiles",
+        ]),
 ]
 
 let services: [Target] = [
@@ -398,6 +400,25 @@ let testTargets: [Target] = [
     .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + whole),
 ]
 
+/// The fuzz targets that need the modules of the whole pool. Tests/System/Fuzzing/fuzz.sh sets `OVM_FUZZ=1` for them.
+let fuzzTargets: [Target] =
+    Context.environment["OVM_FUZZ"] == nil
+    ? []
+    : [
+        .target(
+            name: "FuzzedPool",
+            dependencies: [
+                "AgentCore", "PoolMessages", "PoolModel", "PoolStateMachine", "RaftCore", "SimulationKit", "VMConfigFile", "WireFormat",
+                "XenAdapter",
+            ], path: "Tests/System/Fuzzing/Pool", swiftSettings: strict)
+    ]
+        + ["RequestFuzz", "CommandFuzz", "ReportFuzz"].map { name in
+            .executableTarget(
+                name: name, dependencies: name == "RequestFuzz" ? ["FuzzedPool", "APIServer"] : ["FuzzedPool"],
+                path: "Tests/System/Fuzzing/Targets/\(name)", sources: ["\(name).swift"],
+                swiftSettings: strict + [.unsafeFlags(["-parse-as-library"])])
+        }
+
 /// `OVM_TESTS="AlertingTests BackupsTests"` leaves the other tests out. SwiftPM would build them all, also for a filtered run.
 let chosenTests = testTargets.filter { Context.environment["OVM_TESTS"]?.split(separator: " ").contains($0.name[...]) ?? true }
 
@@ -414,6 +435,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: core + ports + adapters + services + executables + chosenTests,
+    targets: core + ports + adapters + services + executables + chosenTests + fuzzTargets,
     swiftLanguageModes: [.v6]
 )

@@ -53,6 +53,30 @@ struct RemovedServerTests {
         try await forger.close()
     }
 
+    @Test("knows secrets; its removal lists them, and an alert stays until each is replaced or dismissed")
+    func knowsSecrets() throws {
+        let pool = try KilledPool(servers: 3)
+        func ovm(_ line: String, input: String? = nil) throws -> ProgramScene.Outcome {
+            try pool.scene.run(line.split(separator: " ").map(String.init) + ["--pool", "\(pool.folder)/pool.json"], input: input)
+        }
+        func hasAlert() throws -> Bool { try ovm("alert ls -o json").output.contains("alert-secrets-exposed") }
+        try pool.scene.eventually("the webhook") { try ovm("alert set --webhook", input: "http://127.0.0.1:1/first\n").status == 0 }
+        var removal = ""
+        try pool.scene.eventually("alpha to be removed") {
+            _ = try ovm("vm stop --all --force --yes")
+            let outcome = try ovm("server remove alpha")
+            removal = outcome.output + outcome.errors
+            return outcome.status == 0
+        }
+
+        #expect(removal.contains("ovm alert set --webhook") && !removal.contains("/first"), "\(removal)")
+        try pool.scene.eventually("the alert", hasAlert)
+        try pool.scene.eventually("a new webhook") { try ovm("alert set --webhook", input: "http://127.0.0.1:1/second\n").status == 0 }
+        #expect(try !ovm("pool secrets ls -o name").output.contains("exposed-webhook"))
+        #expect(try ovm("pool secrets dismiss").status == 0)
+        try pool.scene.eventually("the end of the alert") { try !hasAlert() }
+    }
+
     /// Requests a join token with a new key, whose certificate was signed by the pool's authority.
     private static func createToken(
         at server: PoolFile.Server, _ authority: CertificateAuthority, as name: String

@@ -147,9 +147,11 @@ struct StorageCommandTests {
         try FileManager.default.createSymbolicLink(
             at: folder.appending(path: "running_pool/13_out"), withDestinationURL: URL(filePath: "/etc"))
 
-        let trial = try output("storage adopt main --dry-run")
+        // QEMU serves the shared disk as root.
+        let code = try #require(try output("storage adopt main --dry-run").firstMatch(of: /--confirm ([0-9a-f]+)/)).1
+        let trial = try output("storage adopt main --dry-run --confirm \(code)")
         let before = try output("vm ls -o name")
-        let adopted = try output("storage adopt main")
+        let adopted = try output("storage adopt main --confirm \(code)")
         let again = try output("storage adopt main")
         let started = try ovm("vm start erp")
         let configuration = try output("vm show erp --config")

@@ -19,6 +19,17 @@ private final class Scene: Sendable {
 
     func write(_ text: String, to name: String) throws { try text.write(toFile: "\(path)/\(name)", atomically: false, encoding: .utf8) }
     func mark(owner: PoolID) throws { try write(#"{"identity" : "\#(identity)", "pool" : "\#(owner)"}"#, to: ".ovm-repository") }
+
+    func block(at offset: Int) throws -> [UInt8] {
+        Array(try Data(contentsOf: URL(filePath: place.path)).dropFirst(offset).prefix(SlotLayout.blockSize))
+    }
+
+    func put(_ block: [UInt8], at offset: Int) throws {
+        let file = try FileHandle(forWritingTo: URL(filePath: place.path))
+        try file.seek(toOffset: UInt64(offset))
+        try file.write(contentsOf: block)
+        try file.close()
+    }
 }
 
 private final class RecordingHost: HolderHost, Sendable {
@@ -36,7 +47,7 @@ struct LeaseDevicesTests {
     @Test("the first beat makes the file; others read the beat, and the holder reads their order")
     func sharesSlots() throws {
         let scene = try Scene()
-        let device = SlotDevice()
+        let device = SlotDevice(secret: { [1] })
         try scene.mark(owner: scene.owner.pool)
         #expect(throws: SlotFault.system(code: ENOENT)) { try device.read(scene.place, count: 64, of: scene.owner.pool) }
         let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
@@ -50,10 +61,64 @@ struct LeaseDevicesTests {
         #expect(try device.beat(scene.beat, place: scene.place, slot: 63) == order)
     }
 
+    @Test("the holder of the storage can neither forge an order, nor move or replay one")
+    func refusesForgedOrders() throws {
+        let scene = try Scene()
+        let device = SlotDevice(secret: { [1] })
+        let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
+        try scene.mark(owner: scene.owner.pool)
+        for slot in [0, 1] { _ = try device.beat(scene.beat, place: scene.place, slot: slot) }
+
+        try scene.put(order.block, at: SlotLayout.offset(ofOrder: 0))
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == nil)
+        try SlotDevice(secret: { [2] }).write(order, place: scene.place, slot: 0)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == nil)
+
+        try device.write(order, place: scene.place, slot: 0)
+        try scene.put(try scene.block(at: SlotLayout.offset(ofOrder: 0)), at: SlotLayout.offset(ofOrder: 1))
+        let rebooted = Beat(
+            owner: scene.owner, session: SessionNumber(1), boot: UniqueIdentifier(high: 6, low: 6), counter: 1, terms: 0, logIndex: .zero)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == order)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 1) == nil)
+        #expect(try device.beat(rebooted, place: scene.place, slot: 0) == nil)
+    }
+
+    @Test("a forged beat cannot say that a server has ended its machines")
+    func distrustsForgedBeats() throws {
+        let scene = try Scene()
+        let device = SlotDevice(secret: { [1] })
+        let ended = Beat(
+            owner: scene.owner, session: SessionNumber(1), boot: scene.identity, counter: 1, terms: 0, logIndex: LogIndex(9), isEnded: true,
+            hasGuestNetwork: false)
+        try scene.mark(owner: scene.owner.pool)
+        _ = try device.beat(ended, place: scene.place, slot: 0)
+
+        try scene.put(ended.block, at: SlotLayout.offset(ofSlot: 1))
+        try scene.put(try scene.block(at: SlotLayout.offset(ofSlot: 0)), at: SlotLayout.offset(ofSlot: 2))
+
+        #expect(try device.read(scene.place, count: 3, of: scene.owner.pool) == [.beat(ended), .beat(scene.beat), .beat(scene.beat)])
+    }
+
+    @Test("a holder that has missed the pool's new key still gets its order")
+    func ordersWithFormerKey() throws {
+        let scene = try Scene()
+        let holder = SlotDevice(secret: { [1] })
+        let master = SlotDevice(secret: { FileManager.default.fileExists(atPath: "\(scene.path)/rotated") ? [2] : [1] })
+        let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
+        try scene.mark(owner: scene.owner.pool)
+        _ = try holder.beat(scene.beat, place: scene.place, slot: 0)
+        _ = try master.read(scene.place, count: 1, of: scene.owner.pool)
+        try scene.write("", to: "rotated")
+
+        try master.write(order, place: scene.place, slot: 0)
+
+        #expect(try holder.beat(scene.beat, place: scene.place, slot: 0) == order)
+    }
+
     @Test("no beat goes below a mount point, into the repository of another pool, or over foreign data")
     func sparesForeignData() throws {
         let scene = try Scene()
-        let device = SlotDevice()
+        let device = SlotDevice(secret: { [1] })
         #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
         try scene.mark(owner: PoolID(high: 9, low: 9))
         #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
@@ -80,7 +145,9 @@ struct LeaseDevicesTests {
         Thread.detachNewThread {
             for inbox in [first, second] {
                 do {
-                    try HolderProcess(host: host, slots: SlotDevice(), folder: folder, boot: scene.identity, inbox: inbox) { _ in }.run()
+                    try HolderProcess(host: host, slots: SlotDevice(secret: { [1] }), folder: folder, boot: scene.identity, inbox: inbox) {
+                        _ in
+                    }.run()
                 } catch { Issue.record(error) }
             }
             end.finish()

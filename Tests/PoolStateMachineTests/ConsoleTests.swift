@@ -16,7 +16,7 @@ struct ConsoleTests {
 
         let events = scene.state.events.events.filter { $0.kind == PoolEventKind.machineConsoleOpened.rawValue }
         let name = try #require(scene.state.servers[PoolScene.one]?.name)
-        let expected: [Message] = [ConsoleKind.text, .display, .log].map { .consoleOpened(kind: $0, vm: "web", server: name) }
+        let expected: [Message] = [ConsoleKind.text, .display, .thumbnail, .log].map { .consoleOpened(kind: $0, vm: "web", server: name) }
         #expect(events.map(\.message) == expected)
         #expect(events.allSatisfy { $0.principal.kind == .operator && $0.object == "web" })
         #expect(scene.state.machines[id] == before)

@@ -57,6 +57,52 @@ struct CredentialTests {
         if case .refused(let refusal) = scene.apply(longerCredentials()[position], by: caller) { Issue.record("\(refusal)") }
     }
 
+    @Test("an account with an end gives no access beyond it, also right after its login", arguments: 0..<7)
+    func keepsEndOfAccount(way: Int) throws {
+        var scene = try PoolScene.protected()
+        let definition = AccountDefinition(
+            name: "brief", role: .administrator, token: PoolScene.digest(60), lifetimeMilliseconds: Self.hour)
+        guard case .done(.account(let brief)) = scene.apply(.createAccount(definition)) else { throw CancellationError() }
+        _ = try scene.createAccount("ben")
+        scene.apply(.account(.named("ben"), .setLocked(true)))
+        let session = NewAccountToken(digest: PoolScene.digest(61), lifetimeMilliseconds: Self.hour / 2, isSession: true)
+        scene.apply(.account(.numbered(brief), .addToken(session)))
+        let caller = Principal.operator(name: "brief", account: brief, token: scene.state.appliedIndex)
+        let ways: [PoolCommand] = [
+            .account(.numbered(brief), .setExpiry(lifetimeMilliseconds: nil)),
+            .account(.numbered(brief), .setExpiry(lifetimeMilliseconds: 2 * Self.hour)),
+            .createAccount(AccountDefinition(name: "heir", role: .administrator, token: PoolScene.digest(62))),
+            .account(.named("root"), .setPassword(Self.password(1))),
+            .account(.named("ben"), .setRole(.administrator, seesWholePool: true)),
+            .account(.named("ben"), .setLocked(false)),
+            .createToken(JoinToken(secret: PoolScene.digest(63), roles: .all, lifetimeMilliseconds: 60_000)),
+        ]
+
+        expectRefused(scene.apply(ways[way], by: caller), .notAllowed)
+        #expect(scene.apply(.account(.numbered(brief), .setPassword(Self.password(2))), by: caller) == .done(.none))
+    }
+
+    @Test("a user gives the disk of one group to no machine of another, so that no access outlasts the membership")
+    func keepsDisksInGroup() throws {
+        var scene = try PoolScene.protected()
+        let shop = try scene.createGroup("shop")
+        let lab = try scene.createGroup("lab")
+        let sara = try scene.createAccount("sara", groups: [shop, lab]).principal
+        let task = try scene.task(scene.apply(.createVolume(try StorageScene.volume("ledger", group: shop))))
+        scene.report(task, .done(StorageFindings()))
+        func create(in group: GroupID) throws -> CommandOutcome {
+            let plain = try PoolScene.definition(disks: [MachineDisk("/repo/disks/ledger.img")])
+            let definition = MachineDefinition(
+                name: plain.name, uuid: plain.uuid, configuration: "", requirements: plain.requirements, preferredServers: [],
+                group: .numbered(group), hostSettings: [])
+            return scene.apply(.createMachine(definition), by: sara)
+        }
+
+        expectRefused(try create(in: lab), .notAllowed)
+        guard case .done(.machine(let machine)) = try create(in: shop) else { throw CancellationError() }
+        expectRefused(scene.apply(.machine(.numbered(machine), .assign(owner: nil, group: .numbered(lab))), by: sara), .notAllowed)
+    }
+
     @Test("an account of the directory cannot give itself a password")
     mutating func keepsDirectoryInCharge() {
         scene.apply(.account(.numbered(anna), .setExternalIdentity(ExternalIdentity(issuer: "https://login", subject: "anna"))))

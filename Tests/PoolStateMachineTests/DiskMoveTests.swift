@@ -109,6 +109,34 @@ struct DiskMoveTests {
         #expect(pool.scene.state.tasks[task]?.state == .done)
     }
 
+    @Test("no machine gets the path of an unfinished copy", arguments: [true, false])
+    func keepsCopyPrivate(isRunning: Bool) throws {
+        var pool = try Pool(isRunning: isRunning)
+        let user = try pool.scene.createAccount("ulla", groups: [try #require(try pool.machine.group)]).principal
+        _ = try pool.scene.task(try pool.move(to: "other", by: user))
+
+        let thief = try PoolScene.definition("thief", disks: [MachineDisk("/other/disks/data.img")])
+
+        expectRefused(pool.scene.apply(.createMachine(thief), by: user), .volumeStateForbids)
+    }
+
+    @Test("a volume whose path a machine has stays as a failed one when its move fails, so the machine cannot open the path")
+    func keepsUsedPath() throws {
+        var pool = try Pool(isRunning: false)
+        let task = try pool.scene.task(try pool.move(to: "other"))
+        let copy = try #require(pool.scene.state.volumes.at("/other/disks/data.img"))
+        // An older format let a machine get this path.
+        var thief = try pool.machine
+        thief.requirements.disks.append(MachineDisk("/other/disks/data.img"))
+        pool.scene.state.machines.store(thief, at: pool.scene.state.appliedIndex)
+
+        pool.scene.report(task, .failed(cause: .foreign("The file exists.")))
+        pool.finishJobs()
+
+        guard case .failed? = pool.scene.state.volumes[copy.id]?.state else { throw CancellationError() }
+        guard case .refused = pool.scene.apply(.startMachine(pool.id)) else { throw CancellationError() }
+    }
+
     @Test("a disk gets the size that a thin pool rounds it up to")
     func roundsSize() throws {
         var pool = try Pool(in: "main", isRunning: false, size: 1_001)

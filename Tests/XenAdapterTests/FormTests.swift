@@ -44,7 +44,6 @@ struct FormTests {
         Form("disk = ['/a.img,raw,xvda,rw,direct-io-safe']", "disks/0/direct_io_safe", "1"),
         Form("disk = ['/a.img,raw,xvda,w!']", "disks/0/backend", "qdisk"),
         Form("disk = ['/a.img,raw,xvda,r!']", "disks/0/backend", "qdisk"),
-        Form("disk = [',raw,hdc,cdrom']", "disks/0/format", "empty"),
         Form("disk = ['/a.iso,raw,hdc,cdrom']", "disks/0/removable", "1"),
         Form("vif = ['mac=00:16:3e:00:00:01,bridge=b1']", "nics/0/mac", "00:16:3e:00:00:01"),
         Form("vif = ['bridge=b1']", "nics/0/bridge", "b1"),
@@ -80,6 +79,7 @@ struct FormTests {
     ]
 
     static let hardware: [Form] = [
+        Form("disk = [',raw,hdc,cdrom']", "disks/0/format", "empty"),
         Form("boot = 'dcn'", "b_info/type.hvm/boot", "dcn"),
         Form("bios = 'ovmf'", "b_info/type.hvm/bios", "ovmf"),
         Form("firmware = 'uefi'", "b_info/type.hvm/bios", "ovmf"),

@@ -22,6 +22,18 @@ struct RootReaderTests {
     @Test("an ordinary machine has none", arguments: ["type = 'hvm'\nvnc = 1", "type = 'pvh'", "type = 'pv'"])
     func acceptsOrdinary(lines: String) throws { #expect(try readers("\(lines)\ndisk = ['file:/OVS/a,xvda,w']") == 0) }
 
+    @Test("libxl gets each backend, and no empty drive that would need a QEMU of root", arguments: ["pv", "pvh"])
+    func namesBackends(type: String) throws {
+        let lines =
+            "name = 'a'\nmemory = 64\ntype = '\(type)'\ndisk = ['/OVS/a,raw,xvda,w', '/OVS/b,raw,xvdb,r,cdrom', ',raw,xvdc,r,cdrom']\n"
+        let plan = try XenDomainPlan(
+            try DomainConfigurationText.parse(lines, file: "vm.cfg"), name: "a", uuid: Scene.uuid,
+            requirements: MachineRequirements(domainType: type == "pv" ? .pv : .pvh, memory: Mebibytes(64), virtualCPUs: 1), mustBoot: false
+        )
+
+        #expect(plan.disks.map(\.device) == ["xvda", "xvdb"] && plan.disks.map(\.backend) == [.phy, .phy])
+    }
+
     @Test("an hvm guest has its agent at the second serial port, which the restricted device model serves")
     func servesGuestAgent() throws {
         let lines = "name = 'a'\nmemory = 64\ntype = 'hvm'\nguest_agent = 1\n"

@@ -18,7 +18,7 @@ struct SampleTests {
         #expect(build["type.hvm"]["vnc"]["listen"].text == "127.0.0.1" && build["type.hvm"]["vnc"]["enable"].flag == true)
         let disks = (0..<6).map { printed["disks"][$0] }
         #expect(disks.map { $0["vdev"].text } == ["xvda", "xvdb", "xvdc", "xvdd", "xvde", "hdc"])
-        #expect(disks.map { $0["backend"].text } == [nil, nil, nil, "qdisk", "qdisk", nil])
+        #expect(disks.map { $0["backend"].text } == ["phy", "phy", "phy", "qdisk", "qdisk", "qdisk"])
         #expect(disks.map { $0["readwrite"].number ?? 0 } == [1, 1, 1, 1, 1, 0])
         #expect(printed["disks"][5]["is_cdrom"].number == 1)
         #expect(printed["nics"][1]["mac"].text == "00:21:f6:00:00:1b" && printed["nics"][1]["nictype"].text == "vif")

@@ -27,16 +27,22 @@ package enum SlotFault: Error, Hashable, Sendable, CustomStringConvertible {
 /// Each call opens the place again, and checks that it is the pool's. So no beat lands in the folder below a mount point.
 package struct SlotDevice: Sendable {
     private let isReachable: @Sendable () -> Bool
+    private let signer: SlotSigner
 
-    /// - Parameter isReachable: false makes a call fail. A simulated host cuts its storage in this way.
-    package init(isReachable: @escaping @Sendable () -> Bool = { true }) { self.isReachable = isReachable }
+    /// - Parameters:
+    ///   - secret: returns a secret that all servers of the pool have, and nobody else. Nil if it cannot be read now.
+    ///   - isReachable: false makes a call fail. A simulated host cuts its storage in this way.
+    package init(secret: @escaping @Sendable () -> [UInt8]?, isReachable: @escaping @Sendable () -> Bool = { true }) {
+        signer = SlotSigner(readSecret: secret)
+        self.isReachable = isReachable
+    }
 
     /// Writes a beat, then reads the order block. The first beat makes the file, and writes the label.
     package func beat(_ beat: Beat, place: SlotPlace, slot: Int) throws(SlotFault) -> SlotOrder? {
         let area = try open(place, of: beat.owner.pool, O_RDWR | O_CREAT)
         if try area.pool() != beat.owner.pool { try claim(area, at: place, for: beat.owner.pool) }
-        try area.write(beat.block, at: SlotLayout.offset(ofSlot: slot))
-        return SlotOrder(block: try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofOrder: slot))[...])
+        try area.write(signer.block(of: beat, slot: slot), at: SlotLayout.offset(ofSlot: slot))
+        return signer.order(in: try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofOrder: slot))[...], slot: slot, after: beat)
     }
 
     /// Reads the first `count` slots at once, 8 KiB for each. The result has one element for each slot number.
@@ -44,16 +50,17 @@ package struct SlotDevice: Sendable {
         let bytes = try open(place, of: pool, O_RDONLY).read(SlotLayout.offset(ofSlot: count), at: 0)
         let label = bytes.prefix(SlotLayout.blockSize)
         guard SlotLayout.pool(ofLabel: label) == pool else { throw Self.isZero(label) ? .unused : .foreignData }
-        return (0..<count).map { slot in
-            let block = bytes[SlotLayout.offset(ofSlot: slot)..<SlotLayout.offset(ofOrder: slot)]
-            return Self.isZero(block) ? .empty : SlotContent(block: block)
-        }
+        let blocks = (0..<count).map { bytes[SlotLayout.offset(ofSlot: $0)..<SlotLayout.offset(ofOrder: $0)] }
+        return signer.contents(of: blocks.map { Self.isZero($0) ? nil : $0 })
     }
 
+    /// Writes an order for the holder whose beat is in the slot. Writes nothing if the slot has no beat.
     package func write(_ order: SlotOrder, place: SlotPlace, slot: Int) throws(SlotFault) {
         let area = try open(place, of: order.owner.pool, O_RDWR)
         guard try area.pool() == order.owner.pool else { throw .foreignData }
-        try area.write(order.block, at: SlotLayout.offset(ofOrder: slot))
+        let beat = try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))
+        guard let block = signer.block(of: order, slot: slot, answering: beat[...]) else { return }
+        try area.write(block, at: SlotLayout.offset(ofOrder: slot))
     }
 
     /// Labels an area that has only zeros. In a repository that the pool has taken over, it also takes the slots of the former owner.

@@ -45,6 +45,10 @@ package final class WebCredential: @unchecked Sendable {
 
     /// The DNS names of the certificate, also those with a wildcard.
     package var names: [String] { SubjectAlternativeNames.dnsPatterns(of: chain[0].handle) }
+    /// Whether somebody else has issued the certificate, and the chain lacks that issuer.
+    package var lacksIssuer: Bool {
+        chain.count == 1 && X509_NAME_cmp(X509_get_subject_name(chain[0].handle), X509_get_issuer_name(chain[0].handle)) != 0
+    }
     package var lifetime: CertificateLifetime { chain[0].lifetime }
     /// The certificates as PEM text, without anything else that their file had, such as a key.
     package var chainText: [UInt8] { chain.flatMap(\.pem) }

@@ -27,6 +27,8 @@ package struct DataDirectory: Hashable, Sendable {
     package var signOnFile: String { "\(path)/sso.json" }
     package var simulatedFile: String { "\(path)/simulated.json" }
     package var simulatedSocket: String { "\(path)/simulated.sock" }
+    /// Has one byte for each recent crash of the agent.
+    package var crashFile: String { "\(path)/crashes" }
     package var lockFile: String { "\(path)/lock" }
     /// The folder of the run counter. It is beside the data directory, so that it outlives it. The agent's sandbox allows writes only in
     /// named folders, so this is a folder.

@@ -10,7 +10,7 @@ extension SimulatedHypervisor: ConsolePort {
         let call: HostCall
         switch kind {
         case .text: call = .attachText(domain: domain)
-        case .display: call = .attachDisplay(domain: domain)
+        case .display, .thumbnail: call = .attachDisplay(domain: domain)
         case .log: throw .faulty(cause: "A console log cannot be opened as a console. Report this as a bug in ovm.")
         }
         let answered = eventLoop.makePromise(of: String?.self)

@@ -9,6 +9,7 @@ extension WireAlertCommand {
         case .configure(let change): configure = WireAlertSettings(change)
         case .report(let present, let gone): report = .with { ($0.present, $0.gone) = (present.map { WireAlertCause($0) }, gone) }
         case .delivered(let way, let through, let failure): delivered = WireAlertDelivery(way, through: through, failure: failure)
+        case .dismissSecrets: dismissSecrets = true
         }
     }
 
@@ -21,6 +22,7 @@ extension WireAlertCommand {
         case .delivered(let wire):
             return .delivered(
                 try WireField.alertWay(wire.way), through: wire.through, failure: wire.hasFailure ? try wire.failure.model() : nil)
+        case .dismissSecrets: return .dismissSecrets
         case nil: throw .unknown("alerts.kind")
         }
     }
@@ -84,6 +86,7 @@ extension WireAlertState {
         self.init()
         (settings, revision) = (WireAlertSettings(AlertSettingsChange(to: table.settings)), table.revision)
         failures = AlertWay.allCases.compactMap { way in table.failures[way].map { WireAlertDelivery(way, failure: $0) } }
+        exposedSecrets = table.exposedSecrets
         alerts = table.all.map { alert in
             var wire = WireAlert()
             (wire.id, wire.revision) = (alert.id, alert.revision)
@@ -105,6 +108,6 @@ extension WireAlertState {
                 endedAt: wire.hasEndedAtMilliseconds ? PoolTime(milliseconds: wire.endedAtMilliseconds) : nil, revision: wire.revision,
                 unsent: try wire.unsent.converted(WireField.alertWay))
         }
-        return AlertTable(settings: checked, all: all, revision: revision, failures: causes)
+        return AlertTable(settings: checked, all: all, revision: revision, failures: causes, exposedSecrets: exposedSecrets)
     }
 }

@@ -106,6 +106,7 @@ extension ConsoleKind {
         case .text: 1
         case .display: 2
         case .log: 3
+        case .thumbnail: 4
         }
     }
 }

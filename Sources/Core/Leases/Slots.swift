@@ -23,8 +23,10 @@ package enum SlotLayout {
         case order = "OVMORDER"
     }
 
-    /// The fields and their checksum are in the first sector, which a disk writes as a whole. The rest is zero.
+    /// The fields, their checksum and their signature are in the first sector, which a disk writes as a whole. The rest is zero.
     private static let usedSize = 248
+    /// The bytes that a signature covers. It follows them. LeaseDevices signs and verifies, because Core has no cryptography.
+    package static let signedSize = usedSize + 8
 
     static func block(kind: Kind, _ write: (inout WordWriter) -> Void) -> [UInt8] {
         var fields = WordWriter()
@@ -88,6 +90,10 @@ package struct Beat: Hashable, Sendable {
         self.isEnded = isEnded
         self.hasGuestNetwork = hasGuestNetwork
     }
+
+    /// The beat as it counts without a valid signature. It is still a sign of life, because its server may only have an older key. But it
+    /// claims nothing that fences a server, gives it an order or keeps its agent from starting.
+    package var withoutClaims: Beat { Beat(owner: owner, session: session, boot: boot, counter: counter, terms: terms, logIndex: .zero) }
 
     package var block: [UInt8] {
         SlotLayout.block(kind: .beat) {

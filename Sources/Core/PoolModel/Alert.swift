@@ -71,4 +71,6 @@ package enum AlertCommand: Hashable, Sendable {
     case report(present: [AlertCause], gone: [String])
     /// A server reports a delivery. All revisions through `through` have gone this way; 0 if nothing has. `failure` is nil if all went well.
     case delivered(AlertWay, through: UInt64, failure: Message?)
+    /// An administrator accepts that removed servers know secrets which the pool still uses.
+    case dismissSecrets
 }

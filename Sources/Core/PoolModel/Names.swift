@@ -10,6 +10,9 @@ package struct ServerName: Hashable, Comparable, Sendable, CustomStringConvertib
         self.text = text
     }
 
+    /// Whether options and answers use this word instead of the name of a server. No new server gets such a name.
+    package var isReserved: Bool { text == "any" || text == "auto" }
+
     package static func < (left: ServerName, right: ServerName) -> Bool { left.text < right.text }
     package var description: String { text }
 }

@@ -111,7 +111,7 @@ package enum GroupRequest: Hashable, Sendable {
 // the pool's format is lower. A new field of an old command needs a case of its own here, with a `where` clause.
 extension PoolCommand {
     /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
-    package static let newestFormat = 5
+    package static let newestFormat = 6
 
     /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
     package var minimumFormat: Int {
@@ -132,6 +132,7 @@ extension PoolCommand {
         case .restore(.test(_, let definition, _)) where definition.hasNetworkSettings: NetworkLimits.format
         case .machine(_, .snapshot(.rollBack(let rollback))) where rollback.change.requirements.interfaces.haveNetworkSettings:
             NetworkLimits.format
+        case .machine(_, .openConsole(_, .thumbnail)): PoolLimits.securityFormat
         case .lease, .server(_, .fence): 3
         case .volume(_, .move): 4
         case .machine(_, .migrate(let wish)) where wish.repository != nil: 4
@@ -174,8 +175,23 @@ extension PoolCommand {
             1
         case .backup: BackupLimits.format
         case .alerts(.configure), .alerts(.report), .alerts(.delivered): 3
+        case .alerts(.dismissSecrets): PoolLimits.securityFormat
         case .template(_, .approve), .template(_, .delete): 1
         case .template(_, .change): 5
+        }
+    }
+}
+
+extension PoolCommand {
+    /// The volumes that the command defines.
+    package var newVolumes: [VolumeDefinition] {
+        switch self {
+        case .createVolume(let volume), .restore(.attach(_, _, let volume)): [volume]
+        case .createMachine(let definition), .restore(.test(_, let definition, _)): definition.volumes
+        case .createTemplate(let definition): definition.volumes
+        case .restore(.replace(_, _, let volumes, _)): volumes
+        case .restore(.create(let command, _)): command.newVolumes
+        default: []
         }
     }
 }

@@ -162,7 +162,9 @@ extension PoolState {
 
     // MARK: Storage
 
-    var surroundings: StorageSurroundings { StorageSurroundings(servers: serverTable, machines: machines, accounts: accountTable) }
+    var surroundings: StorageSurroundings {
+        StorageSurroundings(servers: serverTable, machines: machines, accounts: accountTable, format: formatVersion)
+    }
 
     private mutating func createVolume(_ definition: VolumeDefinition) throws(Refused) -> CommandResult {
         let plan = try VolumePlanner(self).plan(single: definition)

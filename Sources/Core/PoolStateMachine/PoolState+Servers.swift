@@ -197,6 +197,10 @@ extension PoolState {
         serverTable.remove(server, &context)
         // The removed server has the authority's key. It could issue certificates that browsers and joining servers accept.
         authority.wantedSince = appliedIndex
+        if formatVersion >= PoolLimits.securityFormat {
+            let digests = PoolSecrets(self).digests
+            alerts.exposedSecrets = digests
+        }
         ledger.forget(id)
         endChoice(ofVoter: id, isDead: false)
         storage.moveJobs(from: id, surroundings, &context)

@@ -42,7 +42,7 @@ struct PoolCommand: AsyncParsableCommand {
         commandName: "pool", abstract: "Create, join, show and configure a server pool.",
         subcommands: [
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolRestoreCommand.self, PoolTokenCommand.self,
-            PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
+            PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolSecretsCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
             PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
             PoolRoomCommand.self, PoolBalanceCommand.self, PoolRehearseCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,

@@ -37,6 +37,8 @@ package enum APILimits {
     package static let uploadPause = Duration.milliseconds(25)
     /// The time that a client may leave an answer unread after the buffers are full.
     package static let readTimeout = Duration.seconds(20)
+    /// The time after which the server ends the connection of a thumbnail.
+    package static let thumbnailLifetime = Duration.seconds(15)
     /// The time that a connection may be idle.
     package static let idleTimeout = Duration.seconds(60)
     /// The simultaneous connections. Further ones are closed at once.

@@ -19,8 +19,8 @@ package struct Endpoint<Request, Response>: Sendable {
     ///
     /// - Parameter kind: by default, GET is a read and each other method is a write.
     init(
-        _ method: APIOperation.Method, _ pattern: String, _ summary: String, _ details: String, kind: APIOperation.Kind? = nil,
-        access: APIOperation.Access = .known, isBodyOptional: Bool = false, bodyBytes: Int = APILimits.bodyBytes,
+        _ method: APIOperation.Method, _ pattern: String, for access: APIOperation.Access, _ summary: String, _ details: String,
+        kind: APIOperation.Kind? = nil, isBodyOptional: Bool = false, bodyBytes: Int = APILimits.bodyBytes,
         query: [APIParameter] = [], headers: [APIParameter] = [], status: Int = 200, mayBeginTask: Bool = false, media: String? = nil,
         problems: [ProblemKind] = [], identifier: String = #function
     ) {
@@ -61,14 +61,12 @@ package struct APIOperation: Sendable {
         case other
     }
 
-    /// The callers that may send the request. Their right to write is checked when a command is applied, not here.
-    package enum Access: Hashable, Sendable {
-        /// Everyone. The credential is not checked.
+    /// The least role that may send the request. The router checks it before a handler reads the body. A server of the pool counts as an
+    /// administrator. The rights to the objects are checked later, when a command is applied.
+    package enum Access: String, Hashable, Sendable {
+        /// The credential is not checked.
         case everyone
-        /// An account that may read the pool, or a server of the pool.
-        case known
-        /// The same callers, and accounts with the role monitor.
-        case monitors
+        case monitor, viewer, user, manager, administrator
     }
 
     package let identifier: String

@@ -1,6 +1,7 @@
 /// Percent-encoding for paths and queries (RFC 3986 §2.1).
 package enum PercentText {
-    /// Decodes a path segment or query value. Returns nil for an invalid escape, invalid UTF-8, or control characters.
+    /// Decodes a path segment or query value. Returns nil for an invalid escape, invalid UTF-8, control characters, or too many
+    /// combining marks.
     package static func decode(_ text: Substring) -> String? {
         // Most texts contain no escapes.
         if text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) && $0 != UInt8(ascii: "%") }) { return String(text) }
@@ -15,7 +16,7 @@ package enum PercentText {
             bytes.append(high << 4 | low)
         }
         guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else { return nil }
-        return String(validating: bytes, as: UTF8.self)
+        return String(validating: bytes, as: UTF8.self).flatMap { APIJSON.hasFewMarks($0) ? $0 : nil }
     }
 
     /// Encodes all characters except the unreserved ones (RFC 3986 §2.3).

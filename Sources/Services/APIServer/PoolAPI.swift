@@ -9,6 +9,7 @@ import NIOCore
 package import OpenSSLTransport
 package import PoolModel
 package import PoolRequests
+package import SystemBasics
 package import WebPages
 
 /// The query port without its network: it turns requests into replies. The handlers of the resources share its parts.
@@ -49,6 +50,7 @@ package final class PoolAPI: Sendable {
     let writes: PoolWrites
     let capacity: CapacityDesk
     let lanes = AccountLanes()
+    private let crashes: CrashRecord?
     private let table = RouteTable(routes: PoolAPI.routes)
 
     /// The routes of all resources. The OpenAPI document describes exactly these.
@@ -69,6 +71,7 @@ package final class PoolAPI: Sendable {
         EventHandlers.routes,
         ExplanationHandlers.routes,
         ExportHandlers.routes,
+        ExposedSecretHandlers.routes,
         GroupHandlers.routes,
         GuestHandlers.routes,
         HealthHandlers.routes,
@@ -127,6 +130,7 @@ package final class PoolAPI: Sendable {
     ///   - pages: the files of the web UI; nil if the program was built without them.
     ///   - rehearsals: plays faults on a copy of the pool; nil if this agent has no simulator.
     ///   - forwarding: passes the uploads of browsers on to other servers; nil redirects them too.
+    ///   - crashes: names the requests that are in work, if the agent crashes.
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
@@ -135,7 +139,7 @@ package final class PoolAPI: Sendable {
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), alerts: (any AlertPort)? = nil,
         backups: (any BackupPort)? = nil,
         pages: (any PageSource)? = nil,
-        rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil
+        rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil, crashes: CrashRecord? = nil
     ) {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
@@ -154,6 +158,7 @@ package final class PoolAPI: Sendable {
         self.pages = pages
         self.rehearsals = rehearsals
         self.forwarding = forwarding
+        self.crashes = crashes
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)
@@ -184,6 +189,7 @@ package final class PoolAPI: Sendable {
         var reply: APIReply
         do throws(APIRefusal) {
             reply = try await answer(routed, &caller)
+            if let caller { audit.recordUnlessWritten(routed, by: caller.principal) }
         } catch {
             if let caller { audit.recordRefusal(error, of: caller.principal, routed.request) }
             reply = APIReply(routed.request.commits.corrected(error))
@@ -210,6 +216,8 @@ package final class PoolAPI: Sendable {
             // A request that changes nothing makes no write, so the write cannot be the only place that checks the key.
             if route.method != "GET" { _ = try request.clientKey() }
         }
+        let entry = crashes?.begin(AuditLog.line(ofCrashDuring: request, by: caller?.principal))
+        defer { if let entry { crashes?.end(entry) } }
         let work = { [request] () async throws(APIRefusal) -> APIReply in
             let reply = try await route.handler(self, request)
             return try EntityTags.unchanged(reply, for: request) ?? reply

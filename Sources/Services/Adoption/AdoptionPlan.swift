@@ -55,6 +55,8 @@ package struct AdoptionPlan: Sendable {
     private let group: GroupReference?
     private let commands: OracleCommands
     private var networks = AdoptedNetworks()
+    /// The paths of the files that become volumes.
+    private var volumePaths: Set<String> = []
 
     package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
         commands = OracleCommands(repository: repository.id, group: group, review: review)
@@ -109,6 +111,11 @@ package struct AdoptionPlan: Sendable {
         }
         let new = Set(steps[..<described].map { [$0.document.kind, $0.document.name] })
         steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
+        volumePaths = Set(survey.files.filter { $0.label != nil }.map { repository.place.path(of: $0.file) })
+        for case let wish? in steps.map(\.wish) {
+            if case .described = wish { continue }
+            do { volumePaths.formUnion(ReturnReview.pathsOfNewVolumes(in: try command(for: wish), state)) } catch { continue }
+        }
         explain(found.problems)
         for file in survey.unusable where OracleRepository.contains(file.path) {
             leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
@@ -204,13 +211,30 @@ package struct AdoptionPlan: Sendable {
         steps[step].document.task = task?.number
     }
 
-    package mutating func refused(_ step: Int, because cause: String) {
+    package mutating func refused(_ step: Int, by refusal: APIRefusal) {
         steps[step].document.status = AdoptionStatusWord.leftOut.rawValue
-        steps[step].document.notes.append("\(steps[step].document.name ?? steps[step].document.source): \(cause)")
+        steps[step].document.notes.append("\(steps[step].document.name ?? steps[step].document.source): \(refusal.problem.whole)")
+        steps[step].document.confirmation = refusal.confirmation
     }
 
     /// Returns the command for a new object.
-    package func command(for wish: Request) throws(APIRefusal) -> PoolCommand {
+    ///
+    /// - Throws: a refusal, also for settings that none of the codes confirms.
+    package func command(for wish: Request, confirmed: [String]?, _ state: PoolView) throws(APIRefusal) -> PoolCommand {
+        let command = try command(for: wish)
+        if let refusal = try ReturnReview(command, state, besides: volumePaths).refusal(unlessAmong: confirmed) { throw refusal }
+        return command
+    }
+
+    /// Leaves out the objects that `command(for:confirmed:_:)` would refuse. This is for a dry run.
+    package mutating func review(confirmed: [String]?, _ state: PoolView) {
+        for step in steps.indices {
+            guard let wish = steps[step].wish else { continue }
+            do throws(APIRefusal) { _ = try command(for: wish, confirmed: confirmed, state) } catch { refused(step, by: error) }
+        }
+    }
+
+    private func command(for wish: Request) throws(APIRefusal) -> PoolCommand {
         switch wish {
         case .described(let object): return try object.command(commands.review)
         case .file(let volume): return .volume(.numbered(volume), .adoptFile)

@@ -85,20 +85,6 @@ struct OracleCommands: Sendable {
     private func warnings(for read: MachineReading, _ machine: VirtualMachine, _ state: PoolView) -> [String] {
         let all = read.configuration.adding(review.warnings(for: read.configuration, of: machine, state)).warnings
         let more = all.count > Self.mostWarnings ? ["\(read.name) has \(all.count - Self.mostWarnings) more warnings."] : []
-        return reach(of: read) + all.prefix(Self.mostWarnings).map { "\(read.name): \($0.message)" } + more
-    }
-
-    private func reach(of read: MachineReading) -> [String] {
-        let names = read.configuration.settings.hostSettings.map { setting in
-            switch setting {
-            case .key(let key): "`\(key)`"
-            case .disk(let device, _): "the disk \(device)"
-            case .interface(let number, _): "interface \(number)"
-            case .display, .invalidConfiguration, .more: "others"
-            }
-        }
-        guard !names.isEmpty else { return [] }
-        let list = names.joined(separator: ", ")
-        return ["\(read.name) has settings that can reach the server as root: \(list). Read its vm.cfg before you start or approve it."]
+        return all.prefix(Self.mostWarnings).map { "\(read.name): \($0.message)" } + more
     }
 }

@@ -19,7 +19,7 @@ struct DiskGuard: Sendable {
     /// Returns the result of a call that must not be carried out. Nil if it may be.
     func refusal(of call: OutsideCall) async -> AgentInput? {
         switch call {
-        case .perform(let id, let operation):
+        case .perform(let id, let operation), .move(let id, let operation, _):
             do throws(VolumeError) { try await claimDisks(of: operation) } catch {
                 return .operationEnded(id, .failed(cause: error.message))
             }
@@ -40,6 +40,8 @@ struct DiskGuard: Sendable {
             let state = try await state()
             try await probeRepositories(of: specification, in: state)
             try await claim(specification.requirements.disks, of: specification.ownership.machine, in: state)
+        case .receiveDomain(let specification, _) where !specification.requirements.disks.isEmpty:
+            try requirePlainFiles(try await targets(of: specification.requirements.diskPaths), try await state())
         case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
             let state = try await state()
             for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
@@ -63,6 +65,7 @@ struct DiskGuard: Sendable {
 
     private func claim(_ disks: [MachineDisk], of machine: VirtualMachineID, in state: PoolState) async throws(VolumeError) {
         let targets = try await targets(of: disks.map(\.path))
+        try requirePlainFiles(targets, state)
         try await requireOwnRepositories(disks, targets, state)
         let claims = try await claims(of: targets, in: state)
         // A guest that reboots has its claims already, so it needs no master.
@@ -70,12 +73,30 @@ struct DiskGuard: Sendable {
         try await report(claims, of: machine)
     }
 
+    /// Refuses a link or a device that leads out of a repository, or that stands in the place of a volume. Anybody who can write to the
+    /// storage can make one, and Xen would open its target as root.
+    private func requirePlainFiles(_ targets: [String: DiskTarget], _ state: PoolState) throws(VolumeError) {
+        let folders = state.repositories.values.map(\.place).filter { $0.kind == .folder }
+        for (path, target) in targets.sorted(by: { $0.key < $1.key }) {
+            let isPlain: Bool
+            if let volume = state.volumes.at(path), let place = state.repositories[volume.repository]?.place {
+                isPlain = place.kind != .folder || target.repository == place.identity && target.file == volume.file
+            } else {
+                let homes = folders.filter { StoragePath.isBelow(path, $0.location) && state.servers[server]?.sees($0.identity) == true }
+                isPlain = homes.isEmpty || folders.contains { $0.identity == target.repository }
+            }
+            guard !isPlain else { continue }
+            throw VolumeError(
+                .other, "\(path) is a link or a device, or its repository is not mounted. Look at it with `ovm storage check`.")
+        }
+    }
+
     /// The pool learns only after some seconds that another pool has taken a repository over, and never that a backup was restored.
     private func requireOwnRepositories(_ disks: [MachineDisk], _ targets: [String: DiskTarget], _ state: PoolState)
         async throws(VolumeError)
     {
         for path in disks.map(\.path) {
-            guard let volume = state.volumes.at(path), let target = targets[path], !target.isLink,
+            guard let volume = state.volumes.at(path), let target = targets[path],
                 target.volume ?? volume.label.identity != volume.label.identity
             else { continue }
             throw VolumeError(.other, "\(path) is the file of an earlier disk with the same name. Look at it with `ovm storage check`.")

@@ -7,6 +7,7 @@ import PoolMessages
 package import PoolModel
 import PoolStateMachine
 package import ServerEnvironment
+import SystemBasics
 
 /// Opens, ends and sends the pool's alerts while this server is the master, and its own alert while there is none.
 ///
@@ -102,12 +103,13 @@ package actor AlertDuty: AlertPort {
         let server = server
         let now = clock.now()
         let ends = certificates()
+        let crashes = CrashRecord.recentCrashes(in: directory.crashFile)
         let recent = room.flatMap { now.monotonic - $0.checked < Self.roomInterval ? $0 : nil }
         let read = await pool.read(.stale) { state, context in
             let (causes, isMaster) = (AlertCauses(state, at: now.wall), context.mastership.isMaster)
             let room = isMaster ? recent ?? (state.roomForOneFailure().message, now.monotonic) : nil
             let findings =
-                causes.of(server, certificateEnd: ends.server)
+                causes.of(server, certificateEnd: ends.server, crashes: crashes)
                 + (isMaster ? causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) : [])
             return (
                 findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,

@@ -4,6 +4,13 @@ package import PoolModel
 /// References to the objects that a request names. The state machine finds the objects when it applies the command, so a write needs no read
 /// first.
 package enum References {
+    package static func newServerName(_ text: String) throws(APIRefusal) -> ServerName {
+        guard let name = ServerName(text) else {
+            throw .badValue("name", text, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+        }
+        guard !name.isReserved else { throw .badValue("name", text, expected: "another name than any and auto, which options use") }
+        return name
+    }
 
     package static func server(named text: String) throws(APIRefusal) -> MemberReference {
         guard let name = ServerName(text) else { throw .notFound("server", text, list: .servers) }

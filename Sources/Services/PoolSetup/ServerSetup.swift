@@ -29,10 +29,10 @@ package struct ServerSetup: Sendable {
         directory: DataDirectory, name: String, peerAddress: String, apiAddress: String, roles: ServerRoles = .all,
         hypervisor: HypervisorKind, storageRoots: [String]? = nil, hardware: UniqueIdentifier? = nil, processor: ProcessorFacts? = nil
     ) throws(SetupError) {
-        guard let serverName = ServerName(name) else {
+        guard let serverName = ServerName(name), !serverName.isReserved else {
             throw .invalid(
                 cause: "A server cannot be named \"\(name.prefix(80))\".",
-                remedy: "Choose a --server-name of 1 to 63 letters, digits, dots, dashes and underscores.")
+                remedy: "Choose a --server-name of 1 to 63 letters, digits, dots, dashes and underscores, but not any or auto.")
         }
         self.directory = directory
         self.name = serverName

@@ -57,6 +57,14 @@ package enum LostObject: Sendable {
         return objects + saved.rules.map(LostObject.rule) + saved.plans.map(LostObject.plan)
     }
 
+    /// The backup that has the object's data. Nil for an object without data.
+    package var source: RestoreSource? {
+        switch self {
+        case .iso(_, let source), .template(_, let source), .machine(let source): source
+        case .group, .account, .network, .absentMachine, .rule, .plan: nil
+        }
+    }
+
     /// The object as one that a dry run would restore.
     package var document: RestoredObjectDocument {
         let (kind, name) =

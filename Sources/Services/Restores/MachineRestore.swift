@@ -74,7 +74,6 @@ package struct MachineRestore {
         let text = settings == original.settings ? original.text : settings.canonicalText()
         let read = try MachineReading(text, named: name.text)
         let hostSettings = review.hostSettings(of: read.configuration)
-        if !hostSettings.isEmpty { notes.append(Self.warning(about: name)) }
         var autostart = AutostartSettings()
         autostart.isOn = saved.autostart
         autostart.order = saved.startOrder
@@ -97,11 +96,6 @@ package struct MachineRestore {
             notes.append("The machine demanded protection. Now it has `auto`, because a new pool may not offer protection yet.")
         }
         return .restore(.create(.createMachine(definition), then: details.map { .machine(.named(name), $0) }))
-    }
-
-    /// The pool accepts such settings from an administrator, who has not written them here.
-    private static func warning(about name: VirtualMachineName) -> String {
-        "The vm.cfg has settings that can reach its server. Read it before you start the machine: `ovm vm show \(name) --config`."
     }
 
     private func freeName(like name: VirtualMachineName) -> VirtualMachineName {
@@ -229,7 +223,6 @@ package struct MachineRestore {
         wanted.configuration = settings.canonicalText()
         var change = try ConfigurationEdit.change(wanted, of: machine, review).change
         try NewGuest(saved.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
-        if change.hostSettings?.isEmpty != true { notes.append(Self.warning(about: machine.name)) }
         return .restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: keepsDisks))
     }
 

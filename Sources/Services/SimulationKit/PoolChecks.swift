@@ -37,6 +37,7 @@ struct PoolChecks {
     /// The machines that ran when their server lost its power, and that must run again.
     var interrupted: Set<VirtualMachineID> = []
     var reboots = MaintenanceChecks()
+    private var paths = DiskPathChecks()
     /// The saved states from which guests resumed.
     private var consumedSavedStates: Set<String> = []
     /// The disks that clients wrote into the vm.cfg, by the machine's UUID.
@@ -127,6 +128,7 @@ struct PoolChecks {
         outcomes.append(outcome)
         noteDigest()
         if let sentence = reboots.follow(reference) { return sentence }
+        if let sentence = paths.follow(command.command, reference) { return sentence }
         if let sentence = BalanceChecks.violation(after: command, reference) { return sentence }
         // Each tag write of a client has a unique value, so a repeated value means a repeated write.
         if case .machine(.numbered(let machine), .putTag(_, let value)) = command.command, case .done = outcome,

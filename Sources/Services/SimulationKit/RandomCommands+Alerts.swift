@@ -13,6 +13,7 @@ extension RandomCommands {
         case 0:
             return .alerts(
                 .configure(AlertSettingsChange(mailTo: ["ops\(turn % 2)@example.org"], webhook: turn % 3 == 0 ? "" : "http://chat")))
+        case 2 where !state.exposedSecrets.isEmpty: return .alerts(.dismissSecrets)
         case 3:
             let failure: Message? = turn % 3 == 0 ? .foreign("The mail server is down.") : nil
             return .alerts(

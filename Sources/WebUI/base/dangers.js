@@ -106,6 +106,7 @@ export const ACTIONS = table({
   "end-token": deletion("", "The browser or script that uses it loses its access at once.", "End"),
   "revoke-join-token": deletion("token", "No server can join with this token any more.", "Revoke"),
   "remove-server": deletion("server", "The server leaves the pool for good. To return, it must join again.", "Remove"),
+  "dismiss-secrets": deletion("list", "The secrets stay as they are. Do this only if nobody can read the disk of the removed server.", "Dismiss"),
 });
 
 /** @param {Action} action */

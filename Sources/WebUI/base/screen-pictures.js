@@ -91,7 +91,7 @@ export function sightOfText(output) {
 async function lookAtDisplay(name) {
   const { default: RFB } = await import("../parts/novnc.js");
   const place = document.createElement("div");
-  const screen = Object.assign(new RFB(place, socketAddress(name, "display"), { shared: true }), { viewOnly: true });
+  const screen = Object.assign(new RFB(place, socketAddress(name, "thumbnail"), { shared: true }), { viewOnly: true });
   let [timer, limit, isOpen] = [0, 0, true];
   const sight = await new Promise((end) => {
     screen.addEventListener("connect", () => {

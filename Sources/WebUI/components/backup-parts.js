@@ -7,6 +7,7 @@ import { count, digits, fullMoment, size, taskWord, withRemedy } from "../base/w
 import { Button, Card, ProblemBox, Progress, Time, useReading } from "./basics.js";
 import { Confirmation, attempt } from "./confirmation.js";
 import { Check, Dialog, Field, FormDialog, Menu } from "./dialog.js";
+import { useConfirmation } from "./host-settings.js";
 import { Status } from "./icon.js";
 import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
 
@@ -75,9 +76,10 @@ export function BackupTasks({ view, target }) {
 /** @param {AboutBackup} props */
 function RestoreDialog({ backup, onBegun, onClose }) {
   const [isInPlace, setIsInPlace] = useState(false);
+  const { confirm, noting, box } = useConfirmation();
   const submit = (/** @type {Form} */ form) => {
     const choice = isInPlace ? { inPlace: true, keepDisks: form.has("keep") } : { name: form.get("name").trim() || undefined };
-    return request("POST", `/backups/${part(backup.id)}/restore`, { body: { ...choice, ...ownerWish(form) } }).then(onBegun);
+    return request("POST", `/backups/${part(backup.id)}/restore`, { body: { ...choice, ...ownerWish(form), confirm } }).then(onBegun, noting);
   };
   const ways = [
     ["As a new machine", "Nothing is overwritten. The copy gets new MAC addresses, and stays off."],
@@ -114,6 +116,7 @@ function RestoreDialog({ backup, onBegun, onClose }) {
         <${GroupField} standard="The former one" />
       `}
       <${RepositoryField} standard="The former one" />
+      ${box}
     <//>
   `;
 }
@@ -136,6 +139,7 @@ function AttachDialog({ backup, onBegun, onClose }) {
 
 /** @param {AboutBackup} props */
 function TestDialog({ backup, onBegun, onClose }) {
+  const { confirm, noting, box } = useConfirmation();
   const submit = (/** @type {Form} */ form) =>
     request("POST", `/vms/${part(backup.vm)}/backup-test`, {
       body: {
@@ -143,14 +147,16 @@ function TestDialog({ backup, onBegun, onClose }) {
         consoleText: form.get("text") || undefined,
         timeoutSeconds: Number(form.get("seconds")) || undefined,
         repository: form.get("repository") || undefined,
+        confirm,
       },
-    }).then(onBegun);
+    }).then(onBegun, noting);
   return html`
     <${FormDialog} title=${`Test a backup of ${backup.vm}`} action="Test" onClose=${onClose} onSubmit=${submit}>
       <p>The pool restores a copy, starts it without a network, and deletes it again. The test passes when qemu-ga answers, or when the console shows a text.</p>
       <${Field} label="Text on the console" name="text" data-focus help="Optional. By default that of the machine's plan, or login:" />
       <${Field} label="Time limit in seconds" name="seconds" type="number" min="1" max="3600" help="Optional. By default that of the machine's plan, or 300." />
       <${RepositoryField} standard="The former one" />
+      ${box}
     <//>
   `;
 }

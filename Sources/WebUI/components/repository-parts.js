@@ -7,6 +7,7 @@ import { count, moment, size } from "../base/words.js";
 import { Button, ProblemBox } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
+import { useConfirmation } from "./host-settings.js";
 import { networkOption, useNetworks } from "./network-parts.js";
 import { GroupField } from "./owner-fields.js";
 
@@ -72,12 +73,13 @@ function AdoptionDialog({ repository, onClose }) {
   // The chosen network of each bridge of Oracle VM.
   const [networks, setNetworks] = useState(/** @type {API.NetworkMapping[]} */ ([]));
   const [group, setGroup] = useState("");
+  const { confirm, offer, box } = useConfirmation();
   const ask = (/** @type {boolean} */ dryRun) => {
     /** @type {API.AdoptRepository} */
-    const body = { dryRun, networks, group: group || undefined };
+    const body = { dryRun, networks, group: group || undefined, confirm };
     return request("POST", `/repositories/${part(repository.name)}/adopt`, { body });
   };
-  const { found, problem, setFound } = useLoaded(repository, () => ask(true), JSON.stringify([networks, group]));
+  const { found, problem, setFound } = useLoaded(repository, () => ask(true), JSON.stringify([networks, group, confirm]));
   const options = (useNetworks().value ?? []).map(networkOption);
   const choose = (/** @type {string} */ from, /** @type {string} */ to) =>
     setNetworks([...networks.filter((mapping) => mapping.from !== from), ...(to ? [{ from, to }] : [])]);
@@ -85,6 +87,7 @@ function AdoptionDialog({ repository, onClose }) {
   // A long list is cut, so the objects that need attention come first.
   const lacking = found?.objects.filter((object) => object.status !== "present") ?? [];
   const shown = [...lacking.filter(isLeftOut), ...lacking.filter((object) => !isLeftOut(object))];
+  useEffect(() => offer(shown.slice(0, 100).map((object) => object.confirmation)), [found]);
   const adopt = async () => {
     // One request adopts only some objects.
     let [before, answer] = [Infinity, await ask(false)];
@@ -121,6 +124,7 @@ function AdoptionDialog({ repository, onClose }) {
         `)}
       </ul>
       ${shown.length > 100 && html`<p>The list shows 100 of ${shown.length} objects.</p>`}
+      ${box}
     <//>
   `;
 }

@@ -5,6 +5,7 @@ import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { RemedyButton } from "../components/remedy.js";
@@ -111,6 +112,30 @@ function DeliveryDialog({ settings, onClose }) {
   `;
 }
 
+/**
+ * The secrets that a removed server knows.
+ * @param {{ view: PoolView }} props
+ */
+function SecretsCard({ view }) {
+  const session = useSession();
+  const { value } = useReading(
+    async (signal) => (mayAct(session, "manager") ? get("/pool/exposed-secrets", { consistency: "stale" }, signal) : undefined),
+    "exposed secrets",
+    view.index,
+  );
+  const dismiss = () => attempt("dismiss-secrets", ["the secrets"], () => request("DELETE", "/pool/exposed-secrets"));
+  const mayDismiss = mayAct(session, "administrator") && !view.blockedReason;
+  return value?.secrets.length > 0 && html`
+    <${Card} title="Secrets that a removed server knows" actions=${mayDismiss && html`<${Button} kind="small" onClick=${dismiss}>Dismiss<//>`}>
+      <ul class="devices alerts">
+        ${value.secrets.map((secret) => html`
+          <li key=${secret.message}><div><b>${secret.message}</b><span>${secret.remedy?.text}</span></div></li>
+        `)}
+      </ul>
+    <//>
+  `;
+}
+
 /** @param {{ ways: API.AlertWay[], view: PoolView }} props */
 function DeliveryCard({ ways, view }) {
   const isAdministrator = mayAct(useSession(), "administrator");
@@ -186,6 +211,7 @@ export function AlertsScreen() {
         <${Card} title="Open" kind=${open.length ? "attention" : ""}>
           ${open.length ? html`<${AlertList} alerts=${open} />` : html`<p>The pool has no open alerts.</p>`}
         <//>
+        ${open.some((alert) => alert.subject === "secrets") && html`<${SecretsCard} view=${view} />`}
         <${DeliveryCard} ways=${value.ways} view=${view} />
         ${ended.length > 0 && html`<${Card} title="Over"><${AlertList} alerts=${ended} /><//>`}
       </div>

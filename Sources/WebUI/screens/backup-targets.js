@@ -8,6 +8,7 @@ import { BACKUP_LOOKS, MOST_ROWS } from "../components/backup-parts.js";
 import { Button, Card, Empty, ProblemBox, Progress, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { useConfirmation } from "../components/host-settings.js";
 import { Icon, Status } from "../components/icon.js";
 import { RepositoryField } from "../components/owner-fields.js";
 
@@ -156,6 +157,7 @@ const OBJECT_LOOKS = {
  */
 function PoolRestoreDialog({ target, view, onClose }) {
   const [report, setReport] = useState(/** @type {API.PoolRestore & { isDryRun: boolean, repository?: string }} */ (null));
+  const { confirm, offer, box } = useConfirmation();
   const isComplete = report && report.next === undefined;
   const submit = async (/** @type {Form} */ form) => {
     if (isComplete && !report.isDryRun) return true;
@@ -166,8 +168,12 @@ function PoolRestoreDialog({ target, view, onClose }) {
     /** @type {Pick<API.RestorePool, "backup" | "next">} */
     let position = { backup: isDryRun ? undefined : report.backup };
     do {
-      const answer = await request("POST", "/pool/restore", { body: { ...position, target: target.name, repository, dryRun: isDryRun } });
+      const answer = await request("POST", "/pool/restore", {
+        body: { ...position, target: target.name, repository, dryRun: isDryRun, confirm },
+      });
       objects.push(...answer.objects);
+      // The list shows the failures first, and only so many.
+      offer(objects.filter((object) => object.status === "failed").slice(0, MOST_ROWS).map((object) => object.confirmation));
       setReport({ ...answer, objects, isDryRun, repository });
       position = { backup: answer.backup, next: answer.next };
     } while (position.next !== undefined);
@@ -206,6 +212,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
           `)}
         </ul>
         ${objects.length > MOST_ROWS && html`<p class="note">These are the first ${MOST_ROWS}. Failures come first.</p>`}
+        ${report.isDryRun && box}
       `}
     <//>
   `;

@@ -98,14 +98,14 @@ struct AuditTests {
         #expect(line.utf8.allSatisfy { (0x20..<0x7F).contains($0) })
     }
 
-    @Test("a repeated request is recorded once")
+    @Test("a repeated request has its event once; each repetition is an entry of the log, and has a line too")
     func recordsOnce() async throws {
         let scene = try await scene()
         let headers = [APIHeader.idempotencyKey.lowercased(): "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d11"]
 
         for _ in 0..<3 { _ = try await scene.send("PUT", "/v1/servers/beta/maintenance", headers: headers) }
 
-        #expect(audit.lines.count == 1)
+        #expect(audit.lines.map { $0.contains(" event=") } == [true, false, false])
     }
 
     @Test("wrong credentials are recorded without their secret, and further ones from the address are counted")

@@ -103,7 +103,7 @@ struct OracleVM3RouteTests {
         #expect(await storage.scene.gateway.state.appliedIndex == index)
     }
 
-    @Test("a template with a program of the server is named, and not approved")
+    @Test("a template with a program of the server needs a confirmation, and is not approved")
     func distrustsTemplates() async throws {
         let storage = try await Self.scene()
         for (name, loader) in [("usual", "/usr/bin/pygrub"), ("evil", "/bin/sh")] {
@@ -112,10 +112,12 @@ struct OracleVM3RouteTests {
             storage.volumes.add("Templates/\(name)/vm.cfg", text: "name = '\(name)'; bootloader = '\(loader)'; disk = ['\(disk)']")
         }
 
-        let adoption = try await Self.adopt(storage, Self.mapping)
+        let refused = try await Self.adopt(storage, Self.mapping).objects.filter { $0.confirmation != nil }
+        let code = try #require(refused.first?.confirmation)
+        _ = try await Self.adopt(storage, #"{"confirm": ["\#(code)"], "# + Self.mapping.dropFirst())
 
         let templates = try await storage.scene.send("GET", "/v1/templates").document(Page<TemplateDocument>.self).elements
         #expect(templates.map { "\($0.name) \($0.approved)" } == ["evil false", "usual true"])
-        #expect(adoption.objects.filter { $0.notes.contains { $0.contains("as root") } }.map(\.name) == ["evil"])
+        #expect(refused.map { "\($0.name ?? "") \($0.status) \($0.notes.joined().contains("/bin/sh"))" } == ["evil left-out true"])
     }
 }

@@ -14,11 +14,20 @@ runs="${2:-$INPUTS}"
 
 scratch="$root/.build-fuzz"
 corpus="$scratch/corpus/$target"
-mkdir -p "$corpus" "$scratch/crashes"
-swift build -c release --package-path "$here" --scratch-path "$scratch" --product "${target}Fuzz" \
+export FUZZ_SEEDS="$scratch/seeds/$target"
+rm -rf "$FUZZ_SEEDS"
+mkdir -p "$corpus" "$scratch/crashes" "$FUZZ_SEEDS"
+[ ! -e "$folder/seeds.py" ] || "$folder/seeds.py" "$FUZZ_SEEDS"
+build=(-c release --package-path "$here" --scratch-path "$scratch")
+fuzzer="$scratch/release/${target}Fuzz"
+# These targets are in the program's own package. Its debug build optimises Core, and takes half the time.
+if [ -n "${NEEDS_POOL:-}" ]; then
+  build=(--package-path "$root" --scratch-path "$scratch/pool" -debug-info-format "${DEBUG_INFO:-none}")
+  fuzzer="$scratch/pool/debug/${target}Fuzz"
+fi
+OVM_FUZZ=1 swift build "${build[@]}" --product "${target}Fuzz" \
   --sanitize=fuzzer -Xswiftc -sanitize=fuzzer -Xlinker --allow-multiple-definition > "$scratch/$target.log" 2>&1 ||
   { cat "$scratch/$target.log"; exit 1; }
-fuzzer="$scratch/release/${target}Fuzz"
 # Disable Swift's own backtraces. They are slow, and libFuzzer prints one too.
 export SWIFT_BACKTRACE=enable=no
 
@@ -30,13 +39,15 @@ done
 
 # The corpus starts with the samples and grows in each run.
 seeds=()
-for seed in "$folder/seeds" $SEEDS; do
+for seed in "$folder/seeds" "$FUZZ_SEEDS" $SEEDS; do
   [[ "$seed" = /* ]] || seed="$root/$seed"
   [ -d "$seed" ] && seeds+=("$seed")
 done
+dictionary=()
+[ ! -e "$folder/dictionary.txt" ] || dictionary=(-dict="$folder/dictionary.txt")
 status=0
 nice "$fuzzer" -runs="$runs" -max_len="$MAX_LENGTH" -timeout="$TIMEOUT" -rss_limit_mb=1024 -max_total_time=$((${MINUTES:-60} * 60)) \
-  -seed="${SEED:-0}" -dict="$folder/dictionary.txt" -artifact_prefix="$scratch/crashes/$target-" -print_final_stats=1 \
+  -seed="${SEED:-0}" "${dictionary[@]}" -artifact_prefix="$scratch/crashes/$target-" -print_final_stats=1 \
   "$corpus" "${seeds[@]}" > "$scratch/$target.log" 2>&1 || status=$?
 grep -q "Loaded 1 PC tables" "$scratch/$target.log" || { echo "The program was built without libFuzzer's instrumentation." >&2; exit 1; }
 count="$(sed -n 's/^stat::number_of_executed_units: *//p' "$scratch/$target.log")"

@@ -209,13 +209,13 @@ def test_the_bin_and_the_limit(tab, pool):
 
 
 def test_the_adoption_of_oracle_vm_3(tab, pool, tmp_path):
-    """With a real pool. The machine has a disk in a second repository, and a bridge that needs a mapping."""
+    """With a real pool. The machine has a disk in a second repository, a bridge that needs a mapping, and a boot loader."""
     first, second = (tmp_path / (digit * 32) for digit in "ab")
     for folder in [first / "VirtualMachines/1", second / "VirtualDisks"]:
         folder.mkdir(parents=True)
     (second / "VirtualDisks/1.img").write_bytes(bytes(1 << 20))
     (first / "VirtualMachines/1/vm.cfg").write_text(
-        "name = '1a'\nOVM_simple_name = 'Payroll #2'\nmemory = 64\nvif = ['bridge=10aabbccdd']\n"
+        "name = '1a'\nOVM_simple_name = 'Payroll #2'\nmemory = 64\nbootloader = '/usr/bin/pygrub'\nvif = ['bridge=10aabbccdd']\n"
         f"disk = ['file:/OVS/Repositories/{second.name}/VirtualDisks/1.img,xvda,w']\n"
     )
     pool.run("storage", "add", str(first), "--name", "oracle1")
@@ -229,6 +229,9 @@ def test_the_adoption_of_oracle_vm_3(tab, pool, tmp_path):
     expect(dialog.get_by_role("listitem")).to_contain_text("left out")
     expect(dialog.get_by_role("button", name="Adopt")).to_be_disabled()
     dialog.get_by_label("Network for the bridge 10aabbccdd").select_option("xenbr0")
+    expect(dialog.get_by_role("listitem")).to_contain_text("/usr/bin/pygrub")
+    expect(dialog.get_by_role("button", name="Adopt")).to_be_disabled()
+    dialog.get_by_label("I have read these settings").check()
     expect(dialog.get_by_role("listitem")).not_to_contain_text("left out")
     dialog.get_by_role("button", name="Adopt").click()
     expect(dialog).to_be_hidden()

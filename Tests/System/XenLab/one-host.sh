@@ -169,7 +169,12 @@ long "a guest powers off without an agent" 'pool vm start off; kill_agent; in_do
   start_agent; becomes off PoweredOff; is_true off'
 long "a guest ignores the stop: destroyed" 'machine deaf pv act=deaf; pool vm start deaf; counts_on deaf; pool vm stop deaf --force --timeout 3s; is deaf PoweredOff; is_true deaf'
 
-step "PVH: created and started" 'machine pvh pvh "" "vif = [\"bridge=xenbr0\"]"; pool vm start pvh; becomes pvh Running; in_dom0 "until_true $PATIENCE counts pvh; grep -a \"GUEST up\" \$(console pvh)"'
+step "PVH: created and started" 'in_dom0 "truncate -s 2M /disk/pvh.img /disk/pvh.iso"; machine pvh pvh "" "vif = [\"bridge=xenbr0\"]
+disk = [\"/disk/pvh.img,raw,xvda,w\", \"/disk/pvh.iso,raw,xvdb,r,cdrom\", \",raw,xvdc,r,cdrom\"]"
+  pool vm start pvh; becomes pvh Running; in_dom0 "until_true $PATIENCE counts pvh; grep -a \"GUEST up\" \$(console pvh)"'
+# A user may choose all of these devices. The QEMU of a PV or PVH domain would run as root.
+step "PVH: no device has started a QEMU" 'pool vm disk attach pvh ",raw,xvdd,r,cdrom"; rests pvh
+  in_dom0 "device_models || true" > "$work/models"; [ ! -s "$work/models" ]; in_dom0 "xl block-list pvh" | grep -c "^51" | grep -x 2'
 long "PVH: paused and unpaused" 'pool vm pause pvh; becomes pvh Paused; pool vm unpause pvh; becomes pvh Running; counts_on pvh'
 long "PVH: rebooted" 'a=$(domain pvh); pool vm reboot pvh; becomes pvh Running; b=$(domain pvh); [ "$a" != "$b" ]; echo "domain $a, then $b"'
 step "PVH: stopped" 'in_dom0 "until_true $PATIENCE counts pvh"; pool vm stop pvh; becomes pvh PoweredOff; is_true pvh'

@@ -6732,12 +6732,21 @@ nonisolated struct WireAlertCommand: Sendable {
     set {kind = .delivered(newValue)}
   }
 
+  var dismissSecrets: Bool {
+    get {
+      if case .dismissSecrets(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .dismissSecrets(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
     case configure(WireAlertSettings)
     case report(WireAlertReport)
     case delivered(WireAlertDelivery)
+    case dismissSecrets(Bool)
 
   }
 
@@ -6800,6 +6809,8 @@ nonisolated struct WireAlertState: Sendable {
   var revision: UInt64 = 0
 
   var failures: [WireAlertDelivery] = []
+
+  var exposedSecrets: [UInt64] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -22923,7 +22934,7 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0\u{3}dismiss_secrets\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22970,6 +22981,14 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.kind = .delivered(v)
         }
       }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .dismissSecrets(v)
+        }
+      }()
       default: break
       }
     }
@@ -22992,6 +23011,10 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
     case .delivered?: try {
       guard case .delivered(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .dismissSecrets?: try {
+      guard case .dismissSecrets(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
     }()
     case nil: break
     }
@@ -23061,7 +23084,7 @@ nonisolated extension WireAlert: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -23073,6 +23096,7 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.alerts) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
+      case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.exposedSecrets) }()
       default: break
       }
     }
@@ -23095,6 +23119,9 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.failures.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.failures, fieldNumber: 4)
     }
+    if !self.exposedSecrets.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.exposedSecrets, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -23103,6 +23130,7 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.alerts != rhs.alerts {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.failures != rhs.failures {return false}
+    if lhs.exposedSecrets != rhs.exposedSecrets {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

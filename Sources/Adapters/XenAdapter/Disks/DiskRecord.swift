@@ -56,7 +56,7 @@ struct DiskRecord {
     func add(_ disk: DiskPlan, to domain: UInt32) throws(XenFailure) {
         guard disk.isWritable, disk.backendDomain == nil, let file = disk.path, file.hasPrefix("/") else { return }
         // The kernel bypasses its cache for a block device. qemu uses the cache.
-        let isOfKernel = disk.format == .raw && (disk.backend == nil || disk.backend == .phy)
+        let isOfKernel = disk.format == .raw && disk.backend == .phy
         guard !isOfKernel || !DiskCache.isBlockDevice(file) else { return }
         try store.write(file, to: "\(path(domain))/\(disk.device)")
     }

@@ -105,7 +105,7 @@ package enum HotplugScript {
 extension DiskPlan {
     /// libxl cannot change the medium of a drive that has a script.
     fileprivate var isServedByKernel: Bool {
-        format == .raw && !isCDROM && script == nil && backendDomain == nil && backend ?? .phy == .phy && specification != "virtio"
+        format == .raw && !isCDROM && script == nil && backendDomain == nil && backend == .phy && specification != "virtio"
             && path?.hasPrefix("/") == true
     }
 }

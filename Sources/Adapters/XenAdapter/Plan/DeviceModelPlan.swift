@@ -25,9 +25,6 @@ package struct DeviceModelPlan: Hashable, Sendable {
 }
 
 extension DiskPlan {
-    /// Whether the device model serves the disk to the guest's own driver. libxl chooses this for all formats except raw.
-    package var isServedByDeviceModel: Bool {
-        guard !isCDROM, script == nil else { return false }
-        return backend == .qdisk || backend == nil && format != .raw
-    }
+    /// Whether the device model serves the disk to the guest's own driver.
+    package var isServedByDeviceModel: Bool { backend == .qdisk && !isCDROM && script == nil }
 }

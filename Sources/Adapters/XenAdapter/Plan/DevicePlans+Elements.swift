@@ -1,14 +1,16 @@
-import PoolModel
+package import PoolModel
 import VMConfigFile
 
 extension DiskPlan {
     /// Plans one disk from an element of a configuration's disk list.
-    package init(element: String) throws(XenRefusal) {
+    ///
+    /// - Parameter type: the type of the domain. It matters only for drives.
+    package init(element: String, type: PoolModel.DomainType = .hvm) throws(XenRefusal) {
         let read = try XenRefusal.reading(element) { (text) throws(DomainConfigurationError) in try DeviceElement.disk(text) }
         var settings = DomainSettings(name: "device")
         settings.disks = [read]
         var keys = ConfigurationKeys(try XenRefusal.configuration(of: settings), type: .pv)
-        self = DiskPlan.all(settings.disks, keys: &keys)[0]
+        self = DiskPlan.all(settings.disks, type: type, keys: &keys)[0]
     }
 }
 

@@ -21,7 +21,8 @@ package struct DiskPlan: Hashable, Sendable {
     package var device: String
     package var isWritable: Bool
     package var isCDROM: Bool
-    package var backend: Backend?
+    /// Never left to libxl. It would choose qdisk wherever another backend fails, and start a QEMU as root for it.
+    package var backend: Backend
     package var backendDomain: String?
     package var script: String?
     package var discards: Bool?
@@ -29,11 +30,15 @@ package struct DiskPlan: Hashable, Sendable {
     package var specification: String?
     package var isTrusted: Bool?
 
-    static func all(_ disks: [DiskConfiguration], keys: inout ConfigurationKeys) -> [DiskPlan] {
-        disks.enumerated().map { DiskPlan($1, index: $0, keys: &keys) }
+    static func all(_ disks: [DiskConfiguration], type: PoolModel.DomainType, keys: inout ConfigurationKeys) -> [DiskPlan] {
+        disks.enumerated().map { DiskPlan($1, index: $0, type: type, keys: &keys) }
     }
 
-    private init(_ disk: DiskConfiguration, index: Int, keys: inout ConfigurationKeys) {
+    /// Whether this is an empty drive that the domain does not get. The kernel cannot serve one, and only an hvm domain can get a medium
+    /// while it runs.
+    var isLeftOut: Bool { format == .empty && backend == .phy }
+
+    private init(_ disk: DiskConfiguration, index: Int, type: PoolModel.DomainType, keys: inout ConfigurationKeys) {
         let isEmpty = disk.target.isEmpty
         // With a script, the target has the script's own meaning. Without one, a name without a path is below /dev.
         path = isEmpty ? nil : disk.hostPath ?? disk.target
@@ -41,15 +46,17 @@ package struct DiskPlan: Hashable, Sendable {
         device = disk.virtualDevice
         isWritable = !disk.isCDROM && (disk.access == .write || disk.access == .sharedWrite)
         isCDROM = disk.isCDROM
-        // Without a backend, libxl would look for a local file of that name and find none.
-        backend = disk.backendType.flatMap { Backend(rawValue: $0.rawValue) } ?? (disk.isOnNetwork ? .qdisk : nil)
+        let named = disk.backendType.flatMap { Backend(rawValue: $0.rawValue) } ?? (disk.isOnNetwork ? .qdisk : nil)
+        let isImage = format != .raw && format != .empty && disk.script == nil
+        // libxl accepts no other backend for the drives of an hvm domain.
+        backend = named ?? (isImage || isCDROM && type == .hvm ? .qdisk : .phy)
         backendDomain = disk.backendDomain
         script = disk.script
         discards = disk.discards
         bypassesCache = disk.isDirectIOSafe
         specification = disk.specification
         isTrusted = disk.isTrusted
-        if disk.access.isShared && !isCDROM { share() }
+        if disk.access.isShared, !isCDROM, named == nil, script == nil { share() }
         for other in disk.others {
             let shown = ForeignText.shown(other.key, longest: 40)
             keys.warn("disk", element: index, "The parameter `\(shown)` of the disk \(device) is ignored.")
@@ -59,7 +66,6 @@ package struct DiskPlan: Hashable, Sendable {
     /// Configures a shared disk. libxl has no option for one, and its script for block devices rejects a second writer. So qemu serves the
     /// disk, without a cache: a cache would hide changes by another server.
     private mutating func share() {
-        guard backend == nil, script == nil else { return }
         backend = .qdisk
         bypassesCache = true
     }

@@ -15,7 +15,7 @@ extension XenHypervisor: ConsolePort {
             }
             guard let path else { throw .noConsole(cause: "The virtual machine has no text console.") }
             return try await PseudoTerminal.open(path)
-        case .display:
+        case .display, .thumbnail:
             let address = try await find("display", of: domain) { context throws(XenFailure) in
                 try self.display(of: domain, context)
             }

@@ -10,9 +10,12 @@ extension XenHypervisor {
         _ domain: UInt32, _ operation: DeviceOperation, _ released: ReleasedStorage, _ what: String, _ context: XenContext
     ) throws(XenFailure) {
         switch operation.kind {
-        case .attachDisk: try attach(try disk(operation, released, what), domain, what, context)
+        case .attachDisk:
+            let isHVM = try XenStore(library).bytes("/libxl/\(domain)/type", longest: 8) == Array("hvm".utf8)
+            let plan = try disk(operation, of: isHVM ? .hvm : .pv, released, what)
+            if !plan.isLeftOut { try attach(plan, domain, what, context) }
         case .insertMedium, .ejectMedium:
-            let disk = LibxlDisk(try disk(operation, released, what), library: library)
+            let disk = LibxlDisk(try disk(operation, of: .hvm, released, what), library: library)
             if operation.kind == .insertMedium { try requireServed(disk, domain, what, context) }
             try context.require(library.libxl.libxl_cdrom_insert(context.handle, domain, disk.pointer, nil), what)
         case .detachDisk: try detachDisk(operation, domain, what, context)
@@ -21,9 +24,11 @@ extension XenHypervisor {
         }
     }
 
-    private func disk(_ operation: DeviceOperation, _ released: ReleasedStorage, _ what: String) throws(XenFailure) -> DiskPlan {
+    private func disk(_ operation: DeviceOperation, of type: PoolModel.DomainType, _ released: ReleasedStorage, _ what: String)
+        throws(XenFailure) -> DiskPlan
+    {
         do throws(XenRefusal) {
-            let plan = try DiskPlan(element: operation.element)
+            let plan = try DiskPlan(element: operation.element, type: type)
             try released.check([plan])
             return plan
         } catch {

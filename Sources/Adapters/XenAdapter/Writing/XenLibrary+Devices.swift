@@ -33,13 +33,12 @@ extension XenLibrary {
         }
     }
 
-    private static func code(of backend: DiskPlan.Backend?) -> libxl_disk_backend {
+    private static func code(of backend: DiskPlan.Backend) -> libxl_disk_backend {
         switch backend {
         case .phy: LIBXL_DISK_BACKEND_PHY
         case .qdisk: LIBXL_DISK_BACKEND_QDISK
         case .standalone: LIBXL_DISK_BACKEND_STANDALONE
         case .tap: LIBXL_DISK_BACKEND_TAP
-        case nil: LIBXL_DISK_BACKEND_UNKNOWN
         }
     }
 

@@ -1,5 +1,6 @@
 // The messages about accounts, groups and permissions.
 extension Message {
+    package static let accountEndsEarlier = Message(code: "account-ends-earlier")
     package static let accountExists = Message(code: "account-exists")
     package static let accountExpiryChanged = Message(code: "account-expiry-changed")
     package static let accountGroupsChanged = Message(code: "account-groups-changed")
@@ -26,7 +27,9 @@ extension Message {
     package static let diskAndSettingsNeedAdministrator = Message(code: "disk-and-settings-need-administrator")
     package static let diskLimit = Message(code: "disk-limit")
     package static let diskNeedsAdministrator = Message(code: "disk-needs-administrator")
+    package static let diskOfOtherGroup = Message(code: "disk-of-other-group")
     package static let diskOfOtherUser = Message(code: "disk-of-other-user")
+    package static let diskWouldLeaveGroup = Message(code: "disk-would-leave-group")
     package static let freshLoginNeeded = Message(code: "fresh-login-needed")
     package static let groupAddedAndRemoved = Message(code: "group-added-and-removed")
     package static let groupExists = Message(code: "group-exists")

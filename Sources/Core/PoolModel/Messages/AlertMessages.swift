@@ -2,6 +2,7 @@
 extension Message {
     package static let alertAddressInvalid = Message(code: "alert-address-invalid")
     package static let alertAgentBlocked = Message(code: "alert-agent-blocked")
+    package static let alertAgentCrashed = Message(code: "alert-agent-crashed")
     package static let alertAgentDown = Message(code: "alert-agent-down")
     package static let alertAgentStopped = Message(code: "alert-agent-stopped")
     package static let alertAuthorityEnds = Message(code: "alert-authority-ends")
@@ -19,6 +20,7 @@ extension Message {
     package static let alertRebootFailed = Message(code: "alert-reboot-failed")
     package static let alertRepositoryFull = Message(code: "alert-repository-full")
     package static let alertRepositoryNearlyFull = Message(code: "alert-repository-nearly-full")
+    package static let alertSecretsExposed = Message(code: "alert-secrets-exposed")
     package static let alertSendBusy = Message(code: "alert-send-busy")
     package static let alertSendFailed = Message(code: "alert-send-failed")
     package static let alertSendmailFailed = Message(code: "alert-sendmail-failed")
@@ -38,4 +40,12 @@ extension Message {
     package static let alertTooManyRecipients = Message(code: "alert-too-many-recipients")
     package static let alertWebCertificateEnds = Message(code: "alert-web-certificate-ends")
     package static let alertWebhookInvalid = Message(code: "alert-webhook-invalid")
+    package static let exposedMailPassword = Message(code: "exposed-mail-password")
+    package static let exposedPassword = Message(code: "exposed-password")
+    package static let exposedSecondFactor = Message(code: "exposed-second-factor")
+    package static let exposedSecretsDismissed = Message(code: "exposed-secrets-dismissed")
+    package static let exposedTargetCredentials = Message(code: "exposed-target-credentials")
+    package static let exposedTargetKey = Message(code: "exposed-target-key")
+    package static let exposedWebCertificate = Message(code: "exposed-web-certificate")
+    package static let exposedWebhook = Message(code: "exposed-webhook")
 }

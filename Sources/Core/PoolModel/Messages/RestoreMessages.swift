@@ -19,5 +19,6 @@ extension Message {
     package static let restoreTestRuns = Message(code: "restore-test-runs")
     package static let restoreTestTimedOut = Message(code: "restore-test-timed-out")
     package static let restoreWasTested = Message(code: "restore-was-tested")
+    package static let settingsUnconfirmed = Message(code: "settings-unconfirmed")
     package static let tooManyRestores = Message(code: "too-many-restores")
 }

@@ -125,6 +125,7 @@ extension Message {
     package static let volumeIsComplete = Message(code: "volume-is-complete")
     package static let volumeIsReady = Message(code: "volume-is-ready")
     package static let volumeIsUnusable = Message(code: "volume-is-unusable")
+    package static let volumeKeptForMachine = Message(code: "volume-kept-for-machine")
     package static let volumeKindNotForMachine = Message(code: "volume-kind-not-for-machine")
     package static let volumeLimitReached = Message(code: "volume-limit-reached")
     package static let volumeNameUsedTwice = Message(code: "volume-name-used-twice")

@@ -33,27 +33,40 @@ package struct AlertCauses {
     ///   - authorityEnd: the end of the certificate of the pool's authority.
     package func ofPool(lackOfRoom: Message?, authorityEnd: PoolTime) -> [AlertFinding] {
         let servers = state.activeServers.compactMap(finding)
-        let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd)]
+        let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd), secrets]
         let backups = state.backupFindings(at: time) + [Self.failedRestoreTests(in: state)].compactMap(\.self)
         return servers + leases + repositories + deliveries + backups + others.compactMap(\.self)
     }
 
     /// The findings that only a server itself can make.
-    package func of(_ server: ServerID, certificateEnd: PoolTime) -> [AlertFinding] {
+    ///
+    /// - Parameter crashes: the number of recent crashes of its agent.
+    package func of(_ server: ServerID, certificateEnd: PoolTime, crashes: Int = 0) -> [AlertFinding] {
+        guard let name = state.servers[server]?.name else { return [] }
+        var findings: [AlertFinding] = []
         let days = days(until: certificateEnd)
-        guard days <= Self.serverCertificateDays, let name = state.servers[server]?.name else { return [] }
-        let message = Message.alertServerCertificateEnds(server: name, days: days)
-        return [AlertFinding(Self.subject(ofCertificate: server), days > 0 ? .warning : .critical, message, hold: .seconds(120))]
+        if days <= Self.serverCertificateDays {
+            let message = Message.alertServerCertificateEnds(server: name, days: days)
+            findings.append(
+                AlertFinding(Self.subject(ofCertificate: server), days > 0 ? .warning : .critical, message, hold: .seconds(120)))
+        }
+        if crashes > 0 {
+            let message = Message.alertAgentCrashed(server: name, count: crashes)
+            findings.append(AlertFinding(Self.subject(ofCrashes: server), .warning, message, extent: crashes, hold: .zero))
+        }
+        return findings
     }
 
     /// The alerts that this server opens and ends: its own ones, and as the master all that belong to no other server.
     package func alerts(watchedBy server: ServerID, isMaster: Bool) -> [Alert] {
-        guard isMaster else { return state.alerts.all.filter { $0.cause.subject == Self.subject(ofCertificate: server) } }
-        let foreign = Set(state.activeServers.filter { $0.id != server }.map { Self.subject(ofCertificate: $0.id) })
+        guard isMaster else { return state.alerts.all.filter { Self.ownSubjects(of: server).contains($0.cause.subject) } }
+        let foreign = Set(state.activeServers.filter { $0.id != server }.flatMap { Self.ownSubjects(of: $0.id) })
         return state.alerts.all.filter { !foreign.contains($0.cause.subject) }
     }
 
+    private static func ownSubjects(of server: ServerID) -> [String] { [subject(ofCertificate: server), subject(ofCrashes: server)] }
     private static func subject(ofCertificate server: ServerID) -> String { "server-certificate/\(server)" }
+    private static func subject(ofCrashes server: ServerID) -> String { "agent-crash/\(server)" }
 
     // MARK: Servers
 
@@ -170,6 +183,11 @@ package struct AlertCauses {
         guard let certificate = state.authority.web, certificate.isNearEnd(at: time) else { return nil }
         let days = days(until: certificate.expiresAt)
         return AlertFinding("web-certificate", days > 0 ? .warning : .critical, .alertWebCertificateEnds(days: days), hold: .seconds(5))
+    }
+
+    private var secrets: AlertFinding? {
+        let count = state.exposedSecrets.count
+        return count == 0 ? nil : AlertFinding("secrets", .warning, .alertSecretsExposed(count: count), extent: count, hold: .zero)
     }
 
     private func authority(ending end: PoolTime) -> AlertFinding? {

@@ -11,15 +11,18 @@ package struct AlertTable: Hashable, Sendable {
     package private(set) var revision: UInt64 = 0
     /// The cause for each way whose last delivery failed.
     package private(set) var failures: [AlertWay: Message] = [:]
+    /// The digests of the secrets that the pool had at the last removal of a server, sorted. See `PoolSecrets`. No answer may show them.
+    package internal(set) var exposedSecrets: [UInt64] = []
 
     package init() {}
 
     /// Restores the table from a state snapshot.
-    package init(settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message]) {
+    package init(settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message], exposedSecrets: [UInt64] = []) {
         self.settings = settings
         self.all = all
         self.revision = revision
         self.failures = failures
+        self.exposedSecrets = exposedSecrets
     }
 
     package var open: [Alert] { all.filter(\.isOpen) }
@@ -49,6 +52,9 @@ package struct AlertTable: Hashable, Sendable {
             guard settings.ways.contains(way) else { break }
             for position in all.indices where all[position].revision <= through { all[position].unsent.removeAll { $0 == way } }
             failures[way] = failure?.bounded
+        case .dismissSecrets:
+            exposedSecrets = []
+            context.note(.pool, pool, .settingChanged, .exposedSecretsDismissed)
         }
         return .none
     }

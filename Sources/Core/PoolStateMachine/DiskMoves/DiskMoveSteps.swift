@@ -62,7 +62,11 @@ extension PoolStorage {
         case .settle(let move, _): next.nextSubjects = [.move(release(move, leaving: step.volume, job.id, context))]
         case .remove(let id):
             guard let volume = volumes[id] else { break }
-            if let failure { setState(.failed(cause: failure), of: id, at: context.index) } else { remove(volume) }
+            if let failure {
+                setState(.failed(cause: failure), of: id, at: context.index)
+            } else {
+                forget(volume, orFailWith: .volumeKeptForMachine, pool, &context)
+            }
         }
         // The repository of a volume may have been removed.
         next.nextSubjects.removeAll { if case .move(.remove(let id)) = $0 { volumes[id] == nil } else { false } }

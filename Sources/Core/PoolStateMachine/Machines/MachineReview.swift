@@ -34,6 +34,7 @@ struct MachineReview {
         try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
         let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
         try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
+        try HostAccessReview(state).requireOwnGroup(of: disks, for: machine)
         let known = former?.requirements.interfaces.map(\.address) ?? []
         try checkAddresses(of: machine, besides: known)
         // The pool starts such a machine by itself, and then asks for no quota.

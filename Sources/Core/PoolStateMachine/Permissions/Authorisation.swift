@@ -37,8 +37,7 @@ enum Authorisation {
         if let role, role < .manager { try OwnershipReview(state).check(entry.command) }
         try TenantShares(state)?.check(entry.command)
         guard case .operator(_, let id, let token) = entry.principal, let account = state.accounts[id] else { return }
-        try CredentialRule.check(
-            entry.command, by: account, showing: token.flatMap { account.token($0, at: state.poolTime) }, at: state.poolTime)
+        try CredentialRule.check(entry.command, by: account, showing: token.flatMap { account.token($0, at: state.poolTime) }, in: state)
     }
 
     /// The role that the command needs. Nil if the command is refused for another reason than an account's role.
@@ -103,7 +102,7 @@ enum Authorisation {
         case .network: .administer
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
-        case .alerts(.configure): .administer
+        case .alerts(.configure), .alerts(.dismissSecrets): .administer
         case .alerts(.report), .alerts(.delivered): nil
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own

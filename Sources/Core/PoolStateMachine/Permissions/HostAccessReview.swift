@@ -88,17 +88,47 @@ struct HostAccessReview {
                 throw Refused(.volumeStateForbids, .volumeIsReadOnly(kind: volume.kind, volume: volume.name))
             }
             switch volume.state {
-            case .making, .ready, .resizing: break
-            case .moving, .deleting, .failed: try state.storage.requireReady(volume)
+            case .ready, .resizing: break
+            case .making(let job) where state.formatVersion < PoolLimits.securityFormat || isMaking(volume, job): break
+            case .making, .moving, .deleting, .failed: try state.storage.requireReady(volume)
             }
         }
+    }
+
+    /// False for the copy of a move. Its path becomes a disk only at the switch.
+    private func isMaking(_ volume: Volume, _ job: TaskID) -> Bool {
+        state.storageJobs[job]?.subjects.contains { if case .make(volume.id, _) = $0 { true } else { false } } ?? false
+    }
+
+    /// Refuses a user who gives the volume of one group to a machine outside that group. The user could leave the group, and keep its data.
+    func requireOwnGroup(of disks: [MachineDisk], for machine: VirtualMachine) throws(Refused) {
+        guard let volume = volumes(at: disks).first(where: { $0.group != machine.group }) else { return }
+        throw Refused(.notAllowed, .diskOfOtherGroup(volume: volume.name, vm: machine.name))
+    }
+
+    /// The same for a machine that leaves its group.
+    ///
+    /// - Parameter moved: the volumes that go with the machine.
+    func requireNoDiskLeft(by machine: VirtualMachine, moving moved: [Volume]) throws(Refused) {
+        let left = volumes(at: machine.openDisks).first { $0.group == machine.group && !moved.contains($0) }
+        guard let left else { return }
+        throw Refused(.notAllowed, .diskWouldLeaveGroup(vm: machine.name, volume: left.name))
+    }
+
+    /// The volumes that a user may open only as a member of their group. Empty for all other roles.
+    private func volumes(at disks: [MachineDisk]) -> [Volume] {
+        guard state.formatVersion >= PoolLimits.securityFormat, state.role(of: principal) == .user else { return [] }
+        return disks.compactMap { state.volumes.at($0.path) }.filter { !$0.isApproved && $0.group != nil }
     }
 
     /// Whether a user may name this disk.
     private func mayName(_ disk: MachineDisk) -> Bool {
         if let volume = state.volumes.at(disk.path) { return mayUse(volume, isWritten: disk.access.isWritten) }
-        return isReleased(disk.path) && !isHiddenInRepository(disk.path)
+        return isOpenToUsers(disk.path)
     }
+
+    /// Whether each user may name this path, if no volume has it.
+    func isOpenToUsers(_ path: String) -> Bool { isReleased(path) && !isHiddenInRepository(path) }
 
     /// Whether the requester may open a volume: it belongs to the account or to one of its groups, or it is approved and only read.
     func mayUse(_ volume: Volume, isWritten: Bool) -> Bool {
@@ -136,5 +166,12 @@ struct HostAccessReview {
     /// Returns texts from a request as one text of limited length.
     private static func list(_ texts: [String]) -> Message {
         .pathList(paths: Array(texts.prefix(PoolLimits.hostSettings)), incomplete: texts.count > PoolLimits.hostSettings)
+    }
+}
+
+extension PoolView {
+    /// Whether only an administrator may give a machine this path: it is neither a volume nor released.
+    package func needsAdministrator(forDisk path: String) -> Bool {
+        volume(atPathOnServers: path) == nil && !HostAccessReview(state).isOpenToUsers(path)
     }
 }

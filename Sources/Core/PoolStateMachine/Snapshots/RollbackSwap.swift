@@ -27,12 +27,23 @@ struct RollbackSwap {
         let isReviewed = rollback.requirements.diskPaths.allSatisfy { path in
             state.volumes.at(path).map { $0.id <= last && ($0.kind != .snapshot || snapshot.volumes.contains($0.id)) } ?? true
         }
-        guard isReplaceable, isReviewed, rollback.disks.allSatisfy({ state.volumes[$0.volume]?.state == .ready }) else {
+        guard isReplaceable, isReviewed, !hasLostVolume(in: state), rollback.disks.allSatisfy({ state.volumes[$0.volume]?.state == .ready })
+        else {
             return .disksChangedMeanwhile(vm: machine.name)
         }
         let users = rollback.requirements.interfaces.compactMap(\.address).flatMap(state.machines.withAddress)
         let isFree = users.allSatisfy { $0 == machine.id } && !GuestCommands.areTaken(rollback.requirements.interfaces, of: machine, state)
         return isFree ? nil : .configurationChangedMeanwhile(vm: machine.name)
+    }
+
+    /// Whether the machine would get a path that the requester could name only while a volume had it. No machine kept that volume from
+    /// being deleted or moved during the rollback.
+    private func hasLostVolume(in state: PoolState) -> Bool {
+        guard state.formatVersion >= PoolLimits.securityFormat else { return false }
+        if let requester = state.tasks[snapshot.id.task]?.principal, state.mayReachHosts(requester) { return false }
+        return rollback.requirements.disks.added(to: machine.requirements.disks).contains { disk in
+            state.volumes.at(disk.path) == nil && !HostAccessReview(state).isOpenToUsers(disk.path)
+        }
     }
 
     /// - Returns: the snapshot of the present state with all its disks.

@@ -211,7 +211,9 @@ enum SnapshotKeeper {
             ended.work?.stage = .failed
             ended.work?.failure = failure
             // No job has begun these volumes.
-            for volume in snapshot.volumes.compactMap({ state.volumes[$0] }) where volume.state.job == task { state.storage.remove(volume) }
+            for volume in snapshot.volumes.compactMap({ state.volumes[$0] }) where volume.state.job == task {
+                state.storage.forget(volume, orFailWith: failure, state.surroundings, &state.context)
+            }
             result = .snapshotFailed(vm: machine.name, snapshot: name, target: target, cause: failure)
         } else {
             ended.work = nil

@@ -83,12 +83,12 @@ extension PoolStorage {
         case (.restoreMemory, _): break
         case (.make(let volume, _), .done(let findings)): return made(volume, findings, pool, &context)
         case (.make(let volume, .adopted), _), (.make(let volume, .restored), _):
-            drop(volume, because: failure ?? .taskWasCancelled, &context)
+            drop(volume, because: failure ?? .taskWasCancelled, pool, &context)
         case (.make(let volume, _), .failed): fail(volume, because: failure ?? .empty, pool, &context)
         case (.make(let volume, _), .cancelled): dropUnlessUsed(volume, because: .taskWasCancelled, pool, &context)
         case (.resize(let volume, let size), .done(let findings)): resized(volume, to: findings.size ?? size, &context)
         case (.resize(let volume, _), _): resized(volume, to: nil, &context)
-        case (.delete(let volume), .done(let findings)): deleted(volume, isFileKept: findings.isFileKept, &context)
+        case (.delete(let volume), .done(let findings)): deleted(volume, isFileKept: findings.isFileKept, pool, &context)
         case (.delete(let volume), _): fail(volume, because: failure ?? .cancelledPartway, pool, &context)
         }
         return failure
@@ -149,7 +149,7 @@ extension PoolStorage {
     {
         guard let volume = volumes[id] else { return }
         if user(of: volume, in: pool.machines) == nil {
-            drop(id, because: cause, &context)
+            drop(id, because: cause, pool, &context)
         } else {
             fail(id, because: cause, pool, &context)
         }
@@ -167,9 +167,8 @@ extension PoolStorage {
         context.note(volume, .volumeChanged, .volumeGrew(kind: volume.kind, volume: volume.name, former: former, size: volume.size))
     }
 
-    private mutating func deleted(_ id: VolumeID, isFileKept: Bool, _ context: inout ApplyContext) {
-        guard let volume = volumes[id] else { return }
-        remove(volume)
+    private mutating func deleted(_ id: VolumeID, isFileKept: Bool, _ pool: StorageSurroundings, _ context: inout ApplyContext) {
+        guard let volume = volumes[id], forget(volume, orFailWith: .volumeKeptForMachine, pool, &context) else { return }
         context.note(
             volume, .volumeDeleted,
             isFileKept
@@ -178,10 +177,10 @@ extension PoolStorage {
     }
 
     /// Removes a volume from the state that never got a file. Any other volume stays as it was.
-    private mutating func drop(_ id: VolumeID, because cause: Message, _ context: inout ApplyContext) {
+    private mutating func drop(_ id: VolumeID, because cause: Message, _ pool: StorageSurroundings, _ context: inout ApplyContext) {
         guard let volume = volumes[id] else { return }
         guard !volume.wasReady else { return resized(id, to: nil, &context) }
-        remove(volume)
+        guard forget(volume, orFailWith: cause, pool, &context) else { return }
         context.note(volume, .volumeDeleted, .volumeNotCreated(kind: volume.kind, volume: volume.name, cause: cause))
     }
 }

@@ -66,6 +66,26 @@ struct PoolStorage: Sendable {
         change { $0.volumes.replace(changed) }
     }
 
+    /// Takes a volume out of the state, unless a machine has its path. Such a volume stays as a failed one, so that the machine cannot
+    /// open the path. The right to the path came from the volume, and any other file or device can be there later.
+    ///
+    /// - Parameter cause: the cause of a volume that stays.
+    /// - Returns: whether the volume is gone.
+    @discardableResult
+    mutating func forget(_ volume: Volume, orFailWith cause: Message, _ pool: StorageSurroundings, _ context: inout ApplyContext) -> Bool {
+        guard pool.format >= PoolLimits.securityFormat, !machines(having: volume, in: pool.machines).isEmpty else {
+            remove(volume)
+            return true
+        }
+        var kept = volume
+        kept.state = .failed(cause: cause)
+        kept.reserved = .zero
+        store(kept, at: context.index)
+        context.note(kept, .volumeFailed, .volumeBecameUnusable(kind: volume.kind, volume: volume.name, cause: cause))
+        return false
+    }
+
+    /// Only for a volume whose path no machine has, or that comes back in the same entry. All others go through `forget`.
     mutating func remove(_ volume: Volume) {
         let path = path(of: volume)
         change { $0.volumes.remove(volume.id, at: path) }
@@ -102,4 +122,6 @@ struct StorageSurroundings {
     let servers: ServerTable
     let machines: MachineTable
     let accounts: AccountTable
+    /// The pool's data format.
+    let format: Int
 }

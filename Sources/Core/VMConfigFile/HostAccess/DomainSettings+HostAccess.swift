@@ -32,6 +32,22 @@ extension DomainSettings {
         return disks + interfaces.filter { ($0.mac?.description ?? "new") == device }.compactMap { $0.hostAccess(device) }
     }
 
+    /// The values of a setting in the spelling of a vm.cfg, on one line. Nil if the setting has no text of its own.
+    package func text(of setting: HostSetting) -> String? {
+        let texts: [String] =
+            switch setting {
+            case .key(let key):
+                keyedValues(for: .pool).filter { DisplayText.shortened($0.key) == key }.map {
+                    "\($0.key) = \($0.value.canonicalText(for: .pool, indent: nil))"
+                }
+            case .disk(let device, _): disks.filter { $0.virtualDevice == device }.map { "disk \($0.canonicalText(for: .pool))" }
+            case .interface(let number, _):
+                interfaces.enumerated().filter { "\($0.offset)" == number }.map { "vif \($0.element.canonicalText)" }
+            case .display, .invalidConfiguration, .more: []
+            }
+        return texts.isEmpty ? nil : texts.joined(separator: "; ")
+    }
+
     private func bootAccess(addedTo former: DomainSettings?) -> [String] {
         var keys: [String] = []
         // With a boot loader, both paths lead into the guest's disk. Without it, the same paths lead into the server.

@@ -37,7 +37,7 @@ struct AgentLeases {
         self.directory = directory
         folder = HolderFolder(directory, hypervisor: configuration.hypervisor)
         let (host, isSimulated) = (SimulatedHostFolder(directory.path), configuration.hypervisor == .simulated)
-        let device = SlotDevice(isReachable: { !isSimulated || host.reachesStorage })
+        let device = SlotDevice(secret: { directory.slotSecret }, isReachable: { !isSimulated || host.reachesStorage })
         slots = SlotAccess(device: device, pool: try UniqueIdentifier.required(configuration.pool))
     }
 
@@ -118,4 +118,11 @@ struct AgentLeases {
 
     /// Whether an agent has run beside a holder in this boot.
     var hasNote: Bool { SystemFile.exists(noteFile) }
+}
+
+extension DataDirectory {
+    /// The secret from which the key of the slots is made. All servers have the authority's key, and the pool replaces it after a removal.
+    var slotSecret: [UInt8]? {
+        do { return try read(authorityKey, limit: 1 << 16) } catch { return nil }
+    }
 }

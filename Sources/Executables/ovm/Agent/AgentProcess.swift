@@ -26,6 +26,7 @@ import ServerDoctor
 import ServerEnvironment
 import SimulatedHost
 import SQLiteStorage
+import SystemBasics
 import UnixSignals
 import UsageRecords
 import VolumeStorage
@@ -39,6 +40,7 @@ struct AgentProcess {
     /// The web UI; nil if the program was built without it.
     let pages: (any PageSource)?
     private let log = Logger(label: "ovm.agent")
+    private let crashes: CrashRecord
     private let store = MetricStore(
         SQLitePoolStorage.countedMetrics + PeerNetwork.countedMetrics + MeasuredHypervisor.countedMetrics + PoolAPI.countedMetrics
             + LoopWatch.countedMetrics)
@@ -46,6 +48,7 @@ struct AgentProcess {
     init(directory: DataDirectory, pages: (any PageSource)?) {
         self.directory = directory
         self.pages = pages
+        crashes = CrashRecord(file: directory.crashFile)
     }
 
     /// Runs until the agent has stopped.
@@ -56,6 +59,7 @@ struct AgentProcess {
         let configuration = try AgentConfiguration(directory)
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
+        crashes.install()
         directory.endJoining()
         do {
             try await run(configuration)
@@ -179,7 +183,7 @@ struct AgentProcess {
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
             alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess(),
-            forwarding: MemberForwarder(pool: configuration.pool))
+            forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes)
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let restoreTests = RestoreTester(

@@ -89,7 +89,7 @@ struct LeaseHolderCommand: AsyncParsableCommand {
         if configuration?.hypervisor == .simulated {
             let folder = SimulatedHostFolder(directory.path)
             let host = try SimulatedHolderHost(folder: folder) { _exit(0) }
-            return (host, SlotDevice(isReachable: { folder.reachesStorage }), host.boot)
+            return (host, SlotDevice(secret: { directory.slotSecret }, isReachable: { folder.reachesStorage }), host.boot)
         }
         if !HolderProcess.takePriority() { logger.warning("The lease holder has no locked memory or no real-time priority.") }
         let ports = [configuration?.peerAddress, configuration?.apiAddress].compactMap {
@@ -99,6 +99,6 @@ struct LeaseHolderCommand: AsyncParsableCommand {
         if let obstacle = host.obstacle {
             logger.error("This server cannot run protected machines. \(obstacle) Then run `systemctl kill ovm-lease-holder`.")
         }
-        return (host, SlotDevice(), try BootIdentifier.read())
+        return (host, SlotDevice(secret: { directory.slotSecret }), try BootIdentifier.read())
     }
 }

@@ -1,22 +1,20 @@
 extension API {
     package static var setSecondFactor: Endpoint<SetSecondFactorRequest, RecoveryCodesDocument> {
         Endpoint(
-            .put, "/v1/accounts/{name}/second-factor", "Gives your own account a second factor (TOTP), or replaces it.",
+            .put, "/v1/accounts/{name}/second-factor", for: .monitor, "Gives your own account a second factor (TOTP), or replaces it.",
             """
             The client makes the secret, and shows it to an authenticator app: SHA-1, six digits, steps of 30 seconds (RFC 6238). From \
             then on, a login with the password needs a code. Tokens and certificates need none. All other sessions of the account end.
-            """,
-            access: .monitors, bodyBytes: APILimits.loginBodyBytes, problems: [.notFound, .conflict])
+            """, bodyBytes: APILimits.loginBodyBytes, problems: [.notFound, .conflict])
     }
 
     package static var removeSecondFactor: Endpoint<RemoveSecondFactorRequest, AccountDocument> {
         Endpoint(
-            .post, "/v1/accounts/{name}/second-factor/remove", "Removes the second factor of an account.",
+            .post, "/v1/accounts/{name}/second-factor/remove", for: .monitor, "Removes the second factor of an account.",
             """
             For administrators, and for your own account. For your own account, send the password and a code. If the pool requires a \
             second factor, the account sets up a new one at its next login.
-            """,
-            access: .monitors, bodyBytes: APILimits.loginBodyBytes, problems: [.notFound, .conflict])
+            """, bodyBytes: APILimits.loginBodyBytes, problems: [.notFound, .conflict])
     }
 }
 

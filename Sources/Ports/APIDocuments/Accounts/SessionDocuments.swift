@@ -68,4 +68,21 @@ package enum PasswordRule {
     package static let length = 10...256
 
     package static func accepts(_ password: String) -> Bool { length.contains(password.unicodeScalars.count) }
+
+    /// Whether the password is a usual word with digits or signs around it, a row of keys, or a repetition (NIST SP 800-63B §5.1.1.2).
+    package static func isCommon(_ password: String) -> Bool {
+        let text = password.lowercased()
+        let word = String(text.drop { !$0.isLetter }.reversed().drop { !$0.isLetter }.reversed())
+        return Set(text).count < 4 || words.contains(word) || rows.contains { !$0.ranges(of: text).isEmpty }
+    }
+
+    private static let words: Set = [
+        "password", "passw0rd", "p@ssw0rd", "p@ssword", "passwort", "passwordpassword", "admin", "administrator", "adminadmin", "root",
+        "changeme", "letmein", "welcome", "iloveyou", "secret", "qwerty", "qwertz", "azerty", "qwertyuiop", "abc", "abcd", "test", "oracle",
+        "ovm", "xen",
+    ]
+    private static let rows = [
+        "01234567890123456789", "09876543210", "abcdefghijklmnopqrstuvwxyz", "qwertyuiopasdfghjklzxcvbnm", "1q2w3e4r5t6y7u8i9o0p",
+        "1qaz2wsx3edc4rfv",
+    ]
 }

@@ -1,75 +1,74 @@
 extension API {
     package static var beginSession: Endpoint<BeginSessionRequest, LoginDocument> {
         Endpoint(
-            .post, "/v1/sessions", "Logs in with a name and a password.",
+            .post, "/v1/sessions", for: .everyone, "Logs in with a name and a password.",
             """
             No credential is needed. The token of the answer is valid for 12 hours, or until `DELETE /v1/sessions/current`. A wrong \
             password and an unknown name get the same answer. After \(APILimits.guessesOfAddress) wrong passwords, an address has to wait \
             \(APILimits.guessPauseOfAddress.components.seconds) seconds for each further attempt. If the password is right, the `code` of a \
             problem says what else is needed: `second-factor-needed` asks for `code`, and `second-factor-setup-needed` for `secret` too.
             """,
-            kind: .other, access: .everyone, bodyBytes: APILimits.loginBodyBytes, status: 201,
+            kind: .other, bodyBytes: APILimits.loginBodyBytes, status: 201,
             problems: [.unauthenticated, .outcomeUnknown])
     }
 
     package static var endSession: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/sessions/current", "Logs out: ends the session of this token.",
-            "The token of the request becomes invalid immediately. Only tokens from a login are accepted.",
-            access: .monitors, problems: [.conflict])
+            .delete, "/v1/sessions/current", for: .monitor, "Logs out: ends the session of this token.",
+            "The token of the request becomes invalid immediately. Only tokens from a login are accepted.", problems: [.conflict])
     }
 
     package static var showBrowserSession: Endpoint<NoBody, BrowserSessionDocument> {
         Endpoint(
-            .get, "/v1/session", "The account that a browser has logged in to.",
+            .get, "/v1/session", for: .everyone, "The account that a browser has logged in to.",
             """
             For the web UI. Without a login, the answer has no `account`. `features` lists the optional parts of the API that this server \
             has. `singleSignOn` says whether `GET /v1/sso/login` works.
             """,
-            kind: .other, access: .everyone)
+            kind: .other)
     }
 
     package static var beginBrowserSession: Endpoint<BeginBrowserSessionRequest, BrowserSessionDocument> {
         Endpoint(
-            .post, "/v1/session", "Logs in a browser.",
+            .post, "/v1/session", for: .everyone, "Logs in a browser.",
             """
             For the web UI. Send `name` and `password`, or `token`. The token of the session is only in the cookie `__Host-ovm-session`, \
             which scripts cannot read. The cookie is valid for the same requests as a bearer token, for at most 12 hours.
             """,
-            kind: .other, access: .everyone, bodyBytes: APILimits.loginBodyBytes, status: 201,
+            kind: .other, bodyBytes: APILimits.loginBodyBytes, status: 201,
             problems: [.unauthenticated, .forbidden, .outcomeUnknown])
     }
 
     package static var endBrowserSession: Endpoint<NoBody, BrowserSessionDocument> {
         Endpoint(
-            .delete, "/v1/session", "Logs out a browser.",
+            .delete, "/v1/session", for: .everyone, "Logs out a browser.",
             """
             Removes the cookie, and ends its session. A token that was not created by a login stays valid. Without a Server Pool Master, \
             the session stays valid until it expires.
             """,
-            kind: .other, access: .everyone, problems: [.forbidden])
+            kind: .other, problems: [.forbidden])
     }
 
     package static var beginBrowserLogin: Endpoint<NoBody, NoDocument> {
         Endpoint(
-            .get, "/v1/sso/login", "Sends a browser to the identity provider.",
+            .get, "/v1/sso/login", for: .everyone, "Sends a browser to the identity provider.",
             """
             The login uses the code flow of OpenID Connect with PKCE. Its secrets are in a cookie of the browser for 10 minutes. Without \
             `to`, the browser goes to the web UI after the login.
             """,
-            kind: .other, access: .everyone,
+            kind: .other,
             query: [APIParameter("to", .localPath, "the path of this server to which the browser goes after the login")], status: 303,
             problems: [.notFound, .providerUnavailable])
     }
 
     package static var finishBrowserLogin: Endpoint<NoBody, NoDocument> {
         Endpoint(
-            .get, "/v1/sso/callback", "Receives a browser from the identity provider, and begins its session.",
+            .get, "/v1/sso/callback", for: .everyone, "Receives a browser from the identity provider, and begins its session.",
             """
             The session is in a cookie that scripts cannot read. It is valid for the same requests as a bearer token. Enter the address of \
             this path in the settings of the identity provider, once for each server.
             """,
-            kind: .other, access: .everyone,
+            kind: .other,
             query: [
                 APIParameter("code", .printable, "the proof that the provider has confirmed the login"),
                 APIParameter("state", .printable, "the text that this server gave to the browser"),
@@ -80,22 +79,22 @@ extension API {
 
     package static var beginDeviceLogin: Endpoint<NoBody, DeviceLoginDocument> {
         Endpoint(
-            .post, "/v1/sso/device", "Begins a login that a person confirms in a browser on any computer.",
+            .post, "/v1/sso/device", for: .everyone, "Begins a login that a person confirms in a browser on any computer.",
             """
             For programs without a browser (RFC 8628). Show `address` and `userCode` to the person, then ask for the result every \
             `intervalSeconds`. Any server of the pool can answer.
             """,
-            kind: .other, access: .everyone, problems: [.notFound, .providerUnavailable])
+            kind: .other, problems: [.notFound, .providerUnavailable])
     }
 
     package static var finishDeviceLogin: Endpoint<DeviceResultRequest, DeviceResultDocument> {
         Endpoint(
-            .post, "/v1/sso/device/result", "The result of a login that a person confirms in a browser.",
+            .post, "/v1/sso/device/result", for: .everyone, "The result of a login that a person confirms in a browser.",
             """
             `session` is absent until the person has confirmed the login. If `isTooFast` is true, wait five seconds longer before each \
             further request.
             """,
-            kind: .other, access: .everyone, bodyBytes: APILimits.loginBodyBytes, problems: [.forbidden, .notFound, .providerUnavailable])
+            kind: .other, bodyBytes: APILimits.loginBodyBytes, problems: [.forbidden, .notFound, .providerUnavailable])
     }
 
     /// Identity providers add these parameters to their answer.

@@ -4,7 +4,7 @@ package enum BackupAPI {
 
     package static var listBackups: Endpoint<NoBody, BackupListDocument> {
         Endpoint(
-            .get, "/v1/backups", "The backups at all targets, the oldest first.",
+            .get, "/v1/backups", for: .viewer, "The backups at all targets, the oldest first.",
             """
             The answering server asks the targets, and waits up to 8 seconds. A target that does not answer is in `faults`. A user sees \
             the backups of the user's machines, also of deleted ones.
@@ -15,7 +15,7 @@ package enum BackupAPI {
 
     package static var backUpMachine: Endpoint<BackUpMachineRequest, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/vms/{name}/backups", "Backs up a virtual machine now, also while it runs.",
+            .post, "/v1/vms/{name}/backups", for: .user, "Backs up a virtual machine now, also while it runs.",
             """
             The backup belongs to no plan, and stays until somebody deletes it. Only administrators may keep more than 10 such backups of \
             a machine.
@@ -25,7 +25,7 @@ package enum BackupAPI {
 
     package static var deleteBackup: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/backups/{id}", "Deletes a backup.",
+            .delete, "/v1/backups/{id}", for: .user, "Deletes a backup.",
             """
             Users delete the manual backups of their machines. All others need an administrator. The task waits until no backup goes to \
             the target. The next check of the target frees the space.
@@ -36,7 +36,7 @@ package enum BackupAPI {
 
     package static var listBackupStatus: Endpoint<NoBody, Page<BackupStatusDocument>> {
         Endpoint(
-            .get, "/v1/backup-status", "The last good backup and the last failure of each virtual machine.",
+            .get, "/v1/backup-status", for: .viewer, "The last good backup and the last failure of each virtual machine.",
             "Ordered by name. The pool answers from its own state, and asks no target.", kind: .list(by: .machineName),
             query: [APIParameter("vm", .machineName, "only this machine")], problems: [.notFound])
     }
@@ -45,13 +45,14 @@ package enum BackupAPI {
 
     package static var listBackupTargets: Endpoint<NoBody, Page<BackupTargetDocument>> {
         Endpoint(
-            .get, "/v1/backup-targets", "All backup targets.", "For administrators. No answer has a key or a credential.",
+            .get, "/v1/backup-targets", for: .administrator, "All backup targets.",
+            "For administrators. No answer has a key or a credential.",
             kind: .list(by: .backupName), problems: [.forbidden])
     }
 
     package static var addBackupTarget: Endpoint<AddBackupTargetRequest, BackupTargetDocument> {
         Endpoint(
-            .post, "/v1/backup-targets", "Adds a new or an existing backup target.",
+            .post, "/v1/backup-targets", for: .administrator, "Adds a new or an existing backup target.",
             """
             For administrators. The answering server opens the target with the key first. The pool never shows the key, and nobody can \
             restore without it. So store it outside the pool before you send the request.
@@ -61,20 +62,20 @@ package enum BackupAPI {
 
     package static var changeBackupTarget: Endpoint<ChangeBackupTargetRequest, BackupTargetDocument> {
         Endpoint(
-            .patch, "/v1/backup-targets/{name}", "Changes the address or the credentials of a backup target.",
+            .patch, "/v1/backup-targets/{name}", for: .administrator, "Changes the address or the credentials of a backup target.",
             "For administrators. The answering server checks that the new values open the same backups.", problems: [.notFound, .conflict])
     }
 
     package static var checkBackupTarget: Endpoint<CheckBackupTargetRequest, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/backup-targets/{name}/check", "Checks a backup target now, and frees its unused space.",
+            .post, "/v1/backup-targets/{name}/check", for: .administrator, "Checks a backup target now, and frees its unused space.",
             "For administrators. The task also extends object locks. No backup goes to the target meanwhile. The pool does this each week.",
             isBodyOptional: true, status: 202, problems: [.notFound])
     }
 
     package static var removeBackupTarget: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/backup-targets/{name}", "Removes a backup target from the pool.",
+            .delete, "/v1/backup-targets/{name}", for: .administrator, "Removes a backup target from the pool.",
             "For administrators. The backups stay, and the pool deletes its copy of the key. Refused while a plan or a task uses the target.",
             problems: [.notFound, .conflict])
     }
@@ -83,32 +84,33 @@ package enum BackupAPI {
 
     package static var listBackupPlans: Endpoint<NoBody, Page<BackupPlanDocument>> {
         Endpoint(
-            .get, "/v1/backup-plans", "All backup plans.", "Users see them too, because a machine gets its plans by its tags.",
+            .get, "/v1/backup-plans", for: .viewer, "All backup plans.",
+            "Users see them too, because a machine gets its plans by its tags.",
             kind: .list(by: .backupName))
     }
 
     package static var addBackupPlan: Endpoint<AddBackupPlanRequest, BackupPlanDocument> {
         Endpoint(
-            .post, "/v1/backup-plans", "Adds a backup plan.",
+            .post, "/v1/backup-plans", for: .administrator, "Adds a backup plan.",
             "For administrators. The plan first runs at its next time. Each run also saves the description of the pool.", status: 201,
             problems: [.notFound, .conflict])
     }
 
     package static var changeBackupPlan: Endpoint<ChangeBackupPlanRequest, BackupPlanDocument> {
         Endpoint(
-            .patch, "/v1/backup-plans/{name}", "Changes a backup plan.",
+            .patch, "/v1/backup-plans/{name}", for: .administrator, "Changes a backup plan.",
             "For administrators. A shorter retention deletes backups after the next run.", problems: [.notFound])
     }
 
     package static var runBackupPlan: Endpoint<NoBody, BackupPlanDocument> {
         Endpoint(
-            .post, "/v1/backup-plans/{name}/run", "Runs a backup plan now, also if it is off.",
+            .post, "/v1/backup-plans/{name}/run", for: .administrator, "Runs a backup plan now, also if it is off.",
             "For administrators. Each backup becomes a task when it can begin. The run is over when `due` is 0.", problems: [.notFound])
     }
 
     package static var removeBackupPlan: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/backup-plans/{name}", "Removes a backup plan.",
+            .delete, "/v1/backup-plans/{name}", for: .administrator, "Removes a backup plan.",
             "For administrators. Its backups stay until somebody deletes them.",
             problems: [.notFound])
     }

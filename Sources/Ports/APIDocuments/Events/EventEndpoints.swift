@@ -3,7 +3,7 @@ import PoolModel
 extension API {
     package static var listEvents: Endpoint<NoBody, EventListDocument> {
         Endpoint(
-            .get, "/v1/events",
+            .get, "/v1/events", for: .viewer,
             "Events after an index. With Accept: text/event-stream, a continuous stream. Resume it with Last-Event-ID or since.",
             """
             The pool keeps the newest \(PoolLimits.events) events, and \(PoolLimits.tagEvents) more of tags. If `since` is too old, the \

@@ -46,3 +46,21 @@ package enum APIJSON {
         return (document, read.unread(in: value).sorted())
     }
 }
+
+extension APIJSON {
+    /// Whether no letter has more than `markLimit` combining marks. Swift sorts the marks of a letter whenever it hashes or compares a
+    /// text. That takes quadratic time.
+    package static func hasFewMarks(_ text: String) -> Bool {
+        // A mark has at least two bytes.
+        guard text.utf8.count > 2 * markLimit else { return true }
+        var count = 0
+        for scalar in text.unicodeScalars {
+            let isMark =
+                scalar.value >= 0x300
+                && (scalar.properties.generalCategory == .nonspacingMark || scalar.properties.canonicalCombiningClass != .notReordered)
+            count = isMark ? count + 1 : 0
+            if count > markLimit { return false }
+        }
+        return true
+    }
+}

@@ -94,26 +94,13 @@ struct JSONParser {
                 let text =
                     unescaped.isEmpty ? String(validating: plain, as: UTF8.self) : String(validating: unescaped + plain, as: UTF8.self)
                 guard let text else { throw failure("a text is not UTF-8") }
-                guard !isStrict || !Self.hasTooManyMarks(text) else { throw failure("a letter has too many marks", .tooManyMarks) }
+                guard !isStrict || APIJSON.hasFewMarks(text) else { throw failure("a letter has too many marks", .tooManyMarks) }
                 return text
             }
             guard take("\\"), let scalar = escape() else { throw failure("a text is invalid") }
             unescaped += plain
             unescaped += scalar.utf8
         }
-    }
-
-    /// Swift sorts the combining marks of a letter whenever it hashes or compares a text. That takes quadratic time.
-    private static func hasTooManyMarks(_ text: String) -> Bool {
-        var count = 0
-        for scalar in text.unicodeScalars {
-            let isMark =
-                scalar.value >= 0x300
-                && (scalar.properties.generalCategory == .nonspacingMark || scalar.properties.canonicalCombiningClass != .notReordered)
-            count = isMark ? count + 1 : 0
-            if count > APIJSON.markLimit { return true }
-        }
-        return false
     }
 
     /// Reads the part after a backslash.

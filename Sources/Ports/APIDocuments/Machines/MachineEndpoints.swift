@@ -1,7 +1,7 @@
 extension API {
     package static var listMachines: Endpoint<NoBody, Page<MachineDocument>> {
         Endpoint(
-            .get, "/v1/vms", "All virtual machines, or a selection.",
+            .get, "/v1/vms", for: .viewer, "All virtual machines, or a selection.",
             """
             Ordered by name, without their vm.cfg. A machine must match all given values of `name`, `tag`, `status`, `server` and \
             `address`. The command line selects machines by the same patterns and tags.
@@ -18,7 +18,7 @@ extension API {
 
     package static var createMachine: Endpoint<CreateMachineRequest, MachineCreatedDocument> {
         Endpoint(
-            .post, "/v1/vms", "Creates a virtual machine, from a vm.cfg or from a template or an ISO file.",
+            .post, "/v1/vms", for: .user, "Creates a virtual machine, from a vm.cfg or from a template or an ISO file.",
             """
             Accepts the vm.cfg in the syntax of xm and of xl. An error in it gets 422 with its line and column. `warnings` lists settings \
             that are not fully supported, and disks and MAC addresses that another virtual machine also has. The new machine is \
@@ -33,7 +33,7 @@ extension API {
 
     package static var showMachine: Endpoint<NoBody, MachineDocument> {
         Endpoint(
-            .get, "/v1/vms/{name}", "One virtual machine.",
+            .get, "/v1/vms/{name}", for: .viewer, "One virtual machine.",
             """
             Includes the vm.cfg, the server, and the `operations` that the status and the lock allow. `unmanagedDomains` lists unmanaged \
             domains of the machine. If the machine should run but does not, `blockedReason` says why.
@@ -43,7 +43,8 @@ extension API {
 
     package static var changeMachine: Endpoint<ChangeMachineRequest, MachineDocument> {
         Endpoint(
-            .patch, "/v1/vms/{name}", "Changes name, size, servers, rules or vm.cfg. If the machine runs, a new size starts a task (202).",
+            .patch, "/v1/vms/{name}", for: .user,
+            "Changes name, size, servers, rules or vm.cfg. If the machine runs, a new size starts a task (202).",
             """
             Memory and virtual CPUs of a running machine can grow up to `maximumMemoryMiB` and `maximumVirtualCPUs`, if its server has \
             enough free resources. This starts a task. Without `force`, the machine cannot lose more than half of its memory. Preferred \
@@ -55,7 +56,7 @@ extension API {
 
     package static var deleteMachine: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/vms/{name}", "Deletes a virtual machine. Its disks stay, unless the request says otherwise.",
+            .delete, "/v1/vms/{name}", for: .user, "Deletes a virtual machine. Its disks stay, unless the request says otherwise.",
             """
             The machine must be `PoweredOff`, or in `Error` and on no server. With `disks`, its disks are deleted too, except those that \
             another virtual machine or a template uses. This starts a task: the answer is 202, and `Location` is the path of the task.
@@ -65,7 +66,7 @@ extension API {
 
     package static var cloneMachine: Endpoint<CloneMachineRequest, MachineCreatedDocument> {
         Endpoint(
-            .post, "/v1/vms/{name}/clone", "Clones a virtual machine with its disks.",
+            .post, "/v1/vms/{name}/clone", for: .user, "Clones a virtual machine with its disks.",
             """
             The clone gets copies of all disks, and a new UUID and new MAC addresses. Disks that virtual machines share (`w!`) stay \
             shared. If the original runs, the guest of the clone boots as if its power had failed. The clone gets its own IP addresses, and a copy \
@@ -76,7 +77,7 @@ extension API {
 
     package static var explainMachine: Endpoint<NoBody, ExplanationDocument> {
         Endpoint(
-            .get, "/v1/vms/{name}/explain", "The server on which a virtual machine would start, and why.",
+            .get, "/v1/vms/{name}/explain", for: .viewer, "The server on which a virtual machine would start, and why.",
             """
             Each server has a score, or the reason why it is refused. The first server is `chosen`. Nothing is changed. Send `memoryMiB`, \
             `virtualCPUs` or `without` to test other conditions.
@@ -90,7 +91,7 @@ extension API {
 
     package static var explainConfiguration: Endpoint<ExplainRequest, ExplanationDocument> {
         Endpoint(
-            .post, "/v1/explain", "The server on which a new virtual machine would start. Nothing is created.",
+            .post, "/v1/explain", for: .viewer, "The server on which a new virtual machine would start. Nothing is created.",
             """
             Works like `explain` of an existing machine, for a vm.cfg text. Send the tags of the new machine too, since rules can select \
             machines by tag.

@@ -2,7 +2,7 @@
 package enum NetworkAPI {
     package static var listNetworks: Endpoint<NoBody, Page<NetworkDocument>> {
         Endpoint(
-            .get, "/v1/networks", "All networks.",
+            .get, "/v1/networks", for: .viewer, "All networks.",
             """
             Ordered by name. Users see the networks that their groups may use. Readers of the whole pool also see the servers' own \
             bridges.
@@ -12,7 +12,7 @@ package enum NetworkAPI {
 
     package static var createNetwork: Endpoint<CreateNetworkRequest, NetworkDocument> {
         Endpoint(
-            .post, "/v1/networks", "Creates a network on all servers.",
+            .post, "/v1/networks", for: .administrator, "Creates a network on all servers.",
             """
             Only administrators may do that. Each server makes its devices within seconds, and then reports `ready` or the obstacle. No \
             server changes a device that it has not made.
@@ -22,14 +22,14 @@ package enum NetworkAPI {
 
     package static var showNetwork: Endpoint<NoBody, NetworkDocument> {
         Endpoint(
-            .get, "/v1/networks/{name}", "One network, with its interfaces.",
+            .get, "/v1/networks/{name}", for: .viewer, "One network, with its interfaces.",
             "With its state on each server.",
             problems: [.notFound])
     }
 
     package static var changeNetwork: Endpoint<NetworkSettingsRequest, NetworkDocument> {
         Endpoint(
-            .patch, "/v1/networks/{name}", "Changes the groups, the addresses or the firewall of a network.",
+            .patch, "/v1/networks/{name}", for: .administrator, "Changes the groups, the addresses or the firewall of a network.",
             """
             Only administrators may do that. A server's own bridge becomes a defined network by its first change. Running guests get the \
             new firewall within seconds. Guests with cloud-init get a new gateway and new name servers at their next boot.
@@ -39,14 +39,14 @@ package enum NetworkAPI {
 
     package static var deleteNetwork: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/networks/{name}", "Deletes a network.",
+            .delete, "/v1/networks/{name}", for: .administrator, "Deletes a network.",
             "It is refused while an interface needs it. A server's own bridge stays.",
             problems: [.notFound, .conflict])
     }
 
     package static var checkNetwork: Endpoint<NoBody, NetworkCheckDocument> {
         Endpoint(
-            .post, "/v1/networks/{name}/check", "Finds switch ports that lack the VLAN, or that have a small MTU.",
+            .post, "/v1/networks/{name}/check", for: .administrator, "Finds switch ports that lack the VLAN, or that have a small MTU.",
             """
             Each server broadcasts a small frame and one of the full size, and looks for those of the others. Only administrators may do \
             that.
@@ -56,7 +56,7 @@ package enum NetworkAPI {
 
     package static var probeNetwork: Endpoint<NetworkProbeRequest, NetworkProbeDocument> {
         Endpoint(
-            .post, "/v1/networks/{name}/probes", "Takes one step of a check on this server.",
+            .post, "/v1/networks/{name}/probes", for: .administrator, "Takes one step of a check on this server.",
             """
             The server that runs a check sends this request to the other servers. Only servers and administrators may send it.
             """,
@@ -65,7 +65,8 @@ package enum NetworkAPI {
 
     package static var changeInterface: Endpoint<ChangeInterfaceRequest, MachineDocument> {
         Endpoint(
-            .patch, "/v1/vms/{name}/interfaces/{interface}", "Changes the network or the addresses of an interface, or trusts it.",
+            .patch, "/v1/vms/{name}/interfaces/{interface}", for: .user,
+            "Changes the network or the addresses of an interface, or trusts it.",
             """
             The filter of a running guest follows within seconds, so the guest loses a former address at once. cloud-init sets a new \
             address at the next boot.
@@ -75,7 +76,7 @@ package enum NetworkAPI {
 
     package static var changeFirewall: Endpoint<ChangeFirewallRequest, MachineDocument> {
         Endpoint(
-            .patch, "/v1/vms/{name}/firewall", "Changes the open ports of a virtual machine.",
+            .patch, "/v1/vms/{name}/firewall", for: .user, "Changes the open ports of a virtual machine.",
             """
             The rules apply to all its interfaces, together with the rules of their networks. A running guest gets them within seconds.
             """,
@@ -84,28 +85,28 @@ package enum NetworkAPI {
 
     package static var changeCloudInit: Endpoint<CloudInitRequest, MachineDocument> {
         Endpoint(
-            .patch, "/v1/vms/{name}/cloud-init", "Changes the cloud-init settings of a virtual machine.",
+            .patch, "/v1/vms/{name}/cloud-init", for: .user, "Changes the cloud-init settings of a virtual machine.",
             "The guest reads them after the next start or reboot. A machine without such settings must be powered off.",
             problems: [.notFound, .conflict])
     }
 
     package static var removeCloudInit: Endpoint<NoBody, MachineDocument> {
         Endpoint(
-            .delete, "/v1/vms/{name}/cloud-init", "Removes the cloud-init settings of a virtual machine.",
+            .delete, "/v1/vms/{name}/cloud-init", for: .user, "Removes the cloud-init settings of a virtual machine.",
             "The machine must be powered off. Its guest keeps what cloud-init has set before.",
             problems: [.notFound, .conflict])
     }
 
     package static var showAccountKeys: Endpoint<NoBody, AccountKeysDocument> {
         Endpoint(
-            .get, "/v1/accounts/{name}/ssh-keys", "The public SSH keys of an account.",
+            .get, "/v1/accounts/{name}/ssh-keys", for: .viewer, "The public SSH keys of an account.",
             "Its new machines get them, unless the request has other keys.",
             problems: [.notFound])
     }
 
     package static var changeAccountKeys: Endpoint<ChangeKeysRequest, AccountKeysDocument> {
         Endpoint(
-            .patch, "/v1/accounts/{name}/ssh-keys", "Adds or removes public SSH keys of an account.",
+            .patch, "/v1/accounts/{name}/ssh-keys", for: .viewer, "Adds or removes public SSH keys of an account.",
             "An account may change its own keys, and an administrator those of all. Existing machines keep their keys.",
             problems: [.notFound])
     }

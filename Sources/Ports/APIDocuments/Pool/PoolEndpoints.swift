@@ -1,13 +1,13 @@
 extension API {
     package static var showMaster: Endpoint<NoBody, MasterDocument> {
         Endpoint(
-            .get, "/v1/master", "The Server Pool Master.",
+            .get, "/v1/master", for: .viewer, "The Server Pool Master.",
             "The name and query address of the Server Pool Master, its term, and the server that answers.")
     }
 
     package static var showPool: Endpoint<NoBody, PoolDocument> {
         Endpoint(
-            .get, "/v1/pool", "The pool as a whole.",
+            .get, "/v1/pool", for: .viewer, "The pool as a whole.",
             """
             The name, the settings, the numbers of servers and virtual machines, and the free resources of all servers that accept starts.
             """)
@@ -15,7 +15,7 @@ extension API {
 
     package static var showSettings: Endpoint<NoBody, PoolSettingsDocument> {
         Endpoint(
-            .get, "/v1/pool/settings", "The pool-wide settings.",
+            .get, "/v1/pool/settings", for: .viewer, "The pool-wide settings.",
             """
             `voterLimit` is the maximum number of servers that vote in the election of the master. An unreachable voter is replaced after \
             `voterReplacementSeconds`. Users may use the files in `allowedDiskPaths` as disks. To change the settings only if nobody else \
@@ -25,7 +25,7 @@ extension API {
 
     package static var changeSettings: Endpoint<ChangeSettingsRequest, PoolSettingsDocument> {
         Endpoint(
-            .patch, "/v1/pool/settings", "Changes pool-wide settings: all given values, or none.",
+            .patch, "/v1/pool/settings", for: .administrator, "Changes pool-wide settings: all given values, or none.",
             """
             For administrators. Applies all given values or none. Running machines are not affected: a new overcommit ratio applies from \
             the next start. With a lower `voterLimit`, servers that are down lose their vote first. `allowDiskPaths` allows users to use \
@@ -38,7 +38,7 @@ extension API {
 
     package static var showAuthority: Endpoint<NoBody, AuthorityDocument> {
         Endpoint(
-            .get, "/v1/pool/authority", "The certificate of the pool's authority.",
+            .get, "/v1/pool/authority", for: .viewer, "The certificate of the pool's authority.",
             """
             Use this certificate for `curl --cacert` and browsers. Servers and `ovm` identify each other by their keys and do not need it.
             """)
@@ -46,7 +46,7 @@ extension API {
 
     package static var rotateAuthority: Endpoint<NoBody, AuthorityDocument> {
         Endpoint(
-            .post, "/v1/pool/authority/rotate", "Replaces the pool's certificate authority.",
+            .post, "/v1/pool/authority/rotate", for: .administrator, "Replaces the pool's certificate authority.",
             """
             For administrators. The pool replaces the authority within seconds; until then `isBeingReplaced` is true. The pool also \
             replaces the authority after a server was removed. Connections stay open. Unused join tokens become invalid.
@@ -56,7 +56,7 @@ extension API {
 
     package static var showCertificate: Endpoint<NoBody, WebCertificateDocument> {
         Endpoint(
-            .get, "/v1/pool/certificate", "The organisation's certificate for the query port.",
+            .get, "/v1/pool/certificate", for: .viewer, "The organisation's certificate for the query port.",
             """
             A server shows this certificate to clients that ask for one of its names (SNI). All other clients get the server's own \
             certificate.
@@ -65,19 +65,20 @@ extension API {
 
     package static var setCertificate: Endpoint<SetCertificateRequest, WebCertificateDocument> {
         Endpoint(
-            .put, "/v1/pool/certificate", "Sets the organisation's certificate on all servers.",
+            .put, "/v1/pool/certificate", for: .administrator, "Sets the organisation's certificate on all servers.",
             "For administrators. New connections get the certificate at once. The status of the pool warns 14 days before it expires.")
     }
 
     package static var removeCertificate: Endpoint<NoBody, WebCertificateDocument> {
         Endpoint(
-            .delete, "/v1/pool/certificate", "Removes the organisation's certificate.",
+            .delete, "/v1/pool/certificate", for: .administrator, "Removes the organisation's certificate.",
             "For administrators. All clients then get the server's own certificate, which the pool's authority has issued.")
     }
 
     package static var showPoolState: Endpoint<NoBody, PoolStateDocument> {
         Endpoint(
-            .get, "/v1/pool/state", "The pool with its servers, virtual machines, rules and tags, now or at an earlier index of its log.",
+            .get, "/v1/pool/state", for: .viewer,
+            "The pool with its servers, virtual machines, rules and tags, now or at an earlier index of its log.",
             """
             The current state, or the state at the index `at`. The answering server keeps former states back to `firstIndex`. An older \
             index gets 410 with the first available index, and an index beyond the end of the log gets 404. All pages show the same index: \
@@ -98,7 +99,7 @@ extension API {
 
     package static var showPoolDiff: Endpoint<NoBody, PoolDiffDocument> {
         Endpoint(
-            .get, "/v1/pool/diff", "The changes between two indexes of the log, with originators, times and reasons.",
+            .get, "/v1/pool/diff", for: .viewer, "The changes between two indexes of the log, with originators, times and reasons.",
             """
             For each object: its fields before and after, and the log entries that changed it, with their time, originator and reason. \
             Lists at most \(APILimits.objectsOfDiff) objects and \(APILimits.entriesOfDiff) entries of each. `objectCount` and \
@@ -112,7 +113,7 @@ extension API {
 
     package static var watchPool: Endpoint<NoBody, NoDocument> {
         Endpoint(
-            .get, "/v1/watch", "A continuous stream of the documents that change, for web pages.",
+            .get, "/v1/watch", for: .viewer, "A continuous stream of the documents that change, for web pages.",
             """
             Each message is a JSON object. It always has `index`, `master` (null without one) and `age` (the greatest possible age of the \
             state in milliseconds; null if unknown). `machines`, `servers`, `tasks`, `rules`, `repositories`, `volumes` and `templates` \

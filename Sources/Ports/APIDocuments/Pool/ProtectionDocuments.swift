@@ -3,7 +3,7 @@ import PoolModel
 package enum ProtectionAPI {
     package static var fenceServer: Endpoint<FenceServerRequest, ServerDocument> {
         Endpoint(
-            .post, "/v1/servers/{name}/fence", "Orders a server to give up its protected virtual machines.",
+            .post, "/v1/servers/{name}/fence", for: .manager, "Orders a server to give up its protected virtual machines.",
             """
             For managers. The machines end as in a power cut, and start on other servers. That is safe also if the server still runs: \
             the pool waits until the server has confirmed the order, or until its lease has ended. Then the server has the status \

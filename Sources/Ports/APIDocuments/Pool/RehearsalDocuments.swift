@@ -9,7 +9,7 @@ package enum RehearsalAPI {
 
     package static var rehearse: Endpoint<RehearsalRequest, RehearsalDocument> {
         Endpoint(
-            .post, "/v1/pool/rehearsal", "Plays a fault on a simulated copy of the pool. The pool itself does not change.",
+            .post, "/v1/pool/rehearsal", for: .viewer, "Plays a fault on a simulated copy of the pool. The pool itself does not change.",
             """
             For accounts that see the whole pool. The server copies the pool's present state into the simulator, which runs the code of \
             the agents and the lease holders. All faults begin at the same instant. A server plays one rehearsal at a time, and gives up \

@@ -4,6 +4,7 @@ package struct RestoreBackupRequest: APIObject {
     package var keepDisks: Bool?
     package var repository: String?
     package var group: String?
+    package var confirm: [String]?
 
     package static let schema = SchemaNotes(
         "RestoreBackup", "The way to restore a virtual machine.",
@@ -13,6 +14,7 @@ package struct RestoreBackupRequest: APIObject {
             Field("keepDisks", "With `inPlace`: whether the replaced disks stay in the pool. Otherwise the bin keeps them for a day."),
             Field("repository", .repositoryName, "The repository for the disks. Default: their former one, if it exists."),
             Field("group", .groupName, "The group of the new machine. Default: its former group, if that exists."),
+            Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
 
     package init(name: String? = nil, inPlace: Bool? = nil, keepDisks: Bool? = nil, repository: String? = nil, group: String? = nil) {
@@ -49,6 +51,7 @@ package struct TestBackupRequest: APIObject {
     package var consoleText: String?
     package var timeoutSeconds: Int?
     package var repository: String?
+    package var confirm: [String]?
 
     package static let schema = SchemaNotes(
         "TestBackup", "The options of a restore test.",
@@ -57,6 +60,7 @@ package struct TestBackupRequest: APIObject {
             Field("consoleText", "The text that shows that the guest has started. Default: that of the machine's plan, or `login:`."),
             Field("timeoutSeconds", .whole(1...3_600), "The time that the guest gets. Default: that of the machine's plan, or 300."),
             Field("repository", .repositoryName, "The repository for the disks of the copy. Default: their former one, if it exists."),
+            Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
 
     package init(backup: String? = nil, consoleText: String? = nil, timeoutSeconds: Int? = nil, repository: String? = nil) {
@@ -123,6 +127,7 @@ package struct RestorePoolRequest: APIObject {
     package var repository: String?
     package var dryRun: Bool?
     package var next: Int?
+    package var confirm: [String]?
 
     package static let schema = SchemaNotes(
         "RestorePool", "The source and the options of the restore of a pool.",
@@ -132,6 +137,7 @@ package struct RestorePoolRequest: APIObject {
             Field("repository", .repositoryName, "The repository for all disks. Default: the one with the former name, if it exists."),
             Field("dryRun", "Whether to report only, and change nothing."),
             Field("next", .whole(0...Int(Int32.max)), "`next` of the previous answer."),
+            Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
 
     package init(target: String, backup: String? = nil, repository: String? = nil, dryRun: Bool? = nil) {
@@ -178,6 +184,7 @@ package struct RestoredObjectDocument: APIObject {
     package var savedAt: APITime?
     package var notes: [String] = []
     package var task: UInt64?
+    package var confirmation: String?
 
     package static let schema = SchemaNotes(
         "RestoredObject", "An object of a lost pool.",
@@ -190,6 +197,9 @@ package struct RestoredObjectDocument: APIObject {
             Field("savedAt", "The time of a machine's backup; absent for other objects."),
             Field("notes", "The cause of a failure, or the differences from the original, in sentences."),
             Field("task", "The task that restores its disks; absent if there is none."),
+            Field(
+                "confirmation", "The code for `confirm`, if the object has settings that an administrator must confirm. `notes` lists them."
+            ),
         ])
 
     package init(kind: String, name: String, status: String) {

@@ -2,7 +2,7 @@
 package enum RestoreAPI {
     package static var restoreBackup: Endpoint<RestoreBackupRequest, RestoreDocument> {
         Endpoint(
-            .post, "/v1/backups/{id}/restore", "Restores a virtual machine from a backup.",
+            .post, "/v1/backups/{id}/restore", for: .user, "Restores a virtual machine from a backup.",
             """
             Nothing is overwritten without `inPlace`. If the machine no longer exists, it comes back with its name, its UUID and its tags. \
             It also gets its MAC addresses, if an administrator restores it. Otherwise, and with `name`, the result is a copy with a new \
@@ -14,7 +14,7 @@ package enum RestoreAPI {
 
     package static var attachBackup: Endpoint<AttachBackupRequest, RestoreDocument> {
         Endpoint(
-            .post, "/v1/backups/{id}/attach", "Attaches one disk of a backup read-only to a virtual machine.",
+            .post, "/v1/backups/{id}/attach", for: .user, "Attaches one disk of a backup read-only to a virtual machine.",
             """
             The pool first restores the disk as a new one, which counts in the quota. The guest can then mount it and copy files. Detach \
             and delete the disk afterwards.
@@ -24,7 +24,7 @@ package enum RestoreAPI {
 
     package static var testBackup: Endpoint<TestBackupRequest, RestoreDocument> {
         Endpoint(
-            .post, "/v1/vms/{name}/backup-test", "Tests a backup of a virtual machine.",
+            .post, "/v1/vms/{name}/backup-test", for: .user, "Tests a backup of a virtual machine.",
             """
             The pool restores a copy, and starts it without a network. The test passes when `qemu-ga` answers, or when the console shows a \
             text. The pool then deletes the copy. The task fails if the test does.
@@ -34,13 +34,13 @@ package enum RestoreAPI {
 
     package static var listRestoreTests: Endpoint<NoBody, Page<RestoreTestDocument>> {
         Endpoint(
-            .get, "/v1/restore-tests", "The last restore test of each virtual machine.",
+            .get, "/v1/restore-tests", for: .viewer, "The last restore test of each virtual machine.",
             "Ordered by the name of the machine. Machines that were never tested are left out.", kind: .list(by: .machineName))
     }
 
     package static var restorePool: Endpoint<RestorePoolRequest, PoolRestoreDocument> {
         Endpoint(
-            .post, "/v1/pool/restore", "Fills this pool from the backups of a lost one.",
+            .post, "/v1/pool/restore", for: .administrator, "Fills this pool from the backups of a lost one.",
             """
             For administrators. Restores groups, accounts, ISO files, templates, the newest backup of each virtual machine, rules and \
             plans. Machines and plans stay off. Objects that this pool has already stay as they are, so you can repeat the restore. One \

@@ -4,14 +4,16 @@ import PoolModel
 package enum MaintenanceAPI {
     package static var planEvacuation: Endpoint<NoBody, EvacuationPlanDocument> {
         Endpoint(
-            .get, "/v1/servers/{name}/evacuation", "Shows which virtual machines could leave a server, and why the others could not.",
+            .get, "/v1/servers/{name}/evacuation", for: .manager,
+            "Shows which virtual machines could leave a server, and why the others could not.",
             "For managers. Changes nothing. The machines are checked together, so each one finds only the room that the former ones leave.",
             problems: [.forbidden, .notFound])
     }
 
     package static var evacuateServer: Endpoint<NoBody, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/servers/{name}/evacuation", "Puts a server into maintenance, and migrates its virtual machines away.",
+            .post, "/v1/servers/{name}/evacuation", for: .manager,
+            "Puts a server into maintenance, and migrates its virtual machines away.",
             """
             For managers. The task migrates two machines at a time, the largest first. It survives a change of the master, and can be \
             cancelled. It fails at its end if machines are left. If the server is being evacuated already, the answer has that task.
@@ -21,14 +23,15 @@ package enum MaintenanceAPI {
 
     package static var returnMachines: Endpoint<NoBody, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/servers/{name}/return", "Ends a server's maintenance, and migrates its evacuated machines back.",
+            .post, "/v1/servers/{name}/return", for: .manager, "Ends a server's maintenance, and migrates its evacuated machines back.",
             "For managers. The task migrates the machines in `evacuated` of the server, two at a time. It fails at its end if one could not.",
             status: 202, problems: [.notFound, .conflict])
     }
 
     package static var planPoolReboot: Endpoint<NoBody, RebootPlanDocument> {
         Endpoint(
-            .get, "/v1/pool/reboot", "Shows what a rolling reboot would do, and all reasons against it.", "For managers. Changes nothing.",
+            .get, "/v1/pool/reboot", for: .manager, "Shows what a rolling reboot would do, and all reasons against it.",
+            "For managers. Changes nothing.",
             query: [
                 APIParameter("servers", .serverNames, "the servers, separated by commas; default: all"),
                 APIParameter("ifNeeded", .flag, "true leaves out the servers that need no reboot"),
@@ -38,7 +41,7 @@ package enum MaintenanceAPI {
 
     package static var rebootPool: Endpoint<RebootPoolRequest, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/pool/reboot", "Reboots one server after the other.",
+            .post, "/v1/pool/reboot", for: .manager, "Reboots one server after the other.",
             """
             For managers. The task evacuates a server, reboots it, waits until it is healthy, and migrates its machines back. The master \
             comes last. The task survives a change of the master, can be cancelled, and stops at the first failure. Refused if the pool \

@@ -1,14 +1,14 @@
 extension API {
     package static var listServers: Endpoint<NoBody, Page<ServerDocument>> {
         Endpoint(
-            .get, "/v1/servers", "All servers.",
+            .get, "/v1/servers", for: .viewer, "All servers.",
             "Ordered by name, with the capacity and the free resources of each server.",
             kind: .list(by: .serverName))
     }
 
     package static var showServer: Endpoint<NoBody, ServerDocument> {
         Endpoint(
-            .get, "/v1/servers/{name}", "One server.",
+            .get, "/v1/servers/{name}", for: .viewer, "One server.",
             """
             Includes the virtual machines on this server. `blockedReason` of a machine says why no other server could run it now. Check \
             this before you shut the server down.
@@ -18,7 +18,7 @@ extension API {
 
     package static var renameServer: Endpoint<RenameServerRequest, ServerDocument> {
         Endpoint(
-            .patch, "/v1/servers/{name}", "Renames a server.",
+            .patch, "/v1/servers/{name}", for: .manager, "Renames a server.",
             """
             For managers. The virtual machines keep running. Their preferred servers and the chosen voters follow the new name. \
             Earlier events keep the former name. Refused until the agents of all servers support data format 2.
@@ -28,7 +28,7 @@ extension API {
 
     package static var removeServer: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/servers/{name}", "Removes a server from the pool permanently.",
+            .delete, "/v1/servers/{name}", for: .manager, "Removes a server from the pool permanently.",
             """
             For managers. Refused while virtual machines are placed on the server, or while its last report lists unmanaged domains \
             of the pool's virtual machines. The server's certificate becomes invalid immediately.
@@ -38,7 +38,7 @@ extension API {
 
     package static var beginMaintenance: Endpoint<NoBody, ServerDocument> {
         Endpoint(
-            .put, "/v1/servers/{name}/maintenance", "Puts a server into maintenance: no new starts.",
+            .put, "/v1/servers/{name}/maintenance", for: .manager, "Puts a server into maintenance: no new starts.",
             """
             For managers. No virtual machine is started on the server. Machines that run there continue to run, and are listed in \
             `machines`. If the server is already in maintenance, nothing changes.
@@ -48,14 +48,14 @@ extension API {
 
     package static var endMaintenance: Endpoint<NoBody, ServerDocument> {
         Endpoint(
-            .delete, "/v1/servers/{name}/maintenance", "Ends a server's maintenance.",
+            .delete, "/v1/servers/{name}/maintenance", for: .manager, "Ends a server's maintenance.",
             "For managers. The server accepts starts again. If it is not in maintenance, nothing changes.",
             problems: [.notFound])
     }
 
     package static var declareServerDead: Endpoint<DeclareDeadRequest, ServerDocument> {
         Endpoint(
-            .post, "/v1/servers/{name}/declare-dead",
+            .post, "/v1/servers/{name}/declare-dead", for: .manager,
             "Declares that a server is off, so that its virtual machines can start on other servers.",
             """
             For managers. Send this only if somebody has seen that the server is off. If the server still runs, its virtual machines \
@@ -69,7 +69,7 @@ extension API {
 
     package static var showUsage: Endpoint<NoBody, UsageDocument> {
         Endpoint(
-            .get, "/v1/usage", "The load of the pool, of a server or of a virtual machine over time.",
+            .get, "/v1/usage", for: .viewer, "The load of the pool, of a server or of a virtual machine over time.",
             """
             `times` has the start of each step, in seconds since 1970. `processors` and `memory` have the used share in each step, from 0 \
             to 1, or null if nothing was measured. For a virtual machine, this is the share of its own virtual CPUs and memory. Each \

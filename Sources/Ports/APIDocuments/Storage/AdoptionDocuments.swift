@@ -3,6 +3,7 @@ package struct AdoptRepositoryRequest: APIObject {
     package var group: String?
     package var file: String?
     package var networks: [NetworkMappingRequest]?
+    package var confirm: [String]?
 
     package static let schema = SchemaNotes(
         "AdoptRepository", "Options of the adoption of a repository's content.",
@@ -14,6 +15,7 @@ package struct AdoptRepositoryRequest: APIObject {
                 "The path of one raw file within the repository, or the name of a logical volume. Only this file is adopted then."),
             Field(
                 "networks", count: 0...1_024, "The networks that replace bridges of Oracle VM. Each bridge must occur in the repository."),
+            Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
 
     package init(dryRun: Bool? = nil, group: String? = nil, file: String? = nil, networks: [NetworkMappingRequest]? = nil) {
@@ -77,6 +79,7 @@ package struct AdoptedObjectDocument: APIObject {
     package var status: String
     package var notes: [String]
     package var task: UInt64?
+    package var confirmation: String?
 
     package static let schema = SchemaNotes(
         "AdoptedObject", "An object in a repository.",
@@ -87,6 +90,9 @@ package struct AdoptedObjectDocument: APIObject {
             Field("status", .adoptionStatus, "The result. It is `present` if the pool has the object already."),
             Field("notes", "The reason why it is left out, or advice. Each one has a sentence for the cause, and one for what to do."),
             Field("task", "The task that checks its files; absent if there is none."),
+            Field(
+                "confirmation", "The code for `confirm`, if the object has settings that an administrator must confirm. `notes` lists them."
+            ),
         ])
 
     package init(kind: String, source: String, name: String? = nil, status: String, notes: [String] = [], task: UInt64? = nil) {

@@ -2,7 +2,7 @@
 package enum DiskMoveAPI {
     package static var moveVolume: Endpoint<MoveVolumeRequest, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/volumes/{name}/move", "Moves a disk to another repository, also while its virtual machine runs.",
+            .post, "/v1/volumes/{name}/move", for: .user, "Moves a disk to another repository, also while its virtual machine runs.",
             """
             One server must see both repositories. For a running machine, that is the machine's server. The disk keeps its name, and gets \
             a new `id` and a new `path`. The pool writes that path into the vm.cfg. The group's quota needs room for the copy. The task \

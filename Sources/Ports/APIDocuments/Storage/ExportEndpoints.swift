@@ -8,7 +8,7 @@ package enum ExportAPI {
 
     package static var exportMachine: Endpoint<ExportMachineRequest, TaskBegunDocument> {
         Endpoint(
-            .post, "/v1/vms/{name}/export", "Makes files of a virtual machine for other hypervisors: OVA, qcow2 or raw.",
+            .post, "/v1/vms/{name}/export", for: .user, "Makes files of a virtual machine for other hypervisors: OVA, qcow2 or raw.",
             """
             The machine may run: the files show all disks at one moment, as after a power cut. CD drives are left out. Each file is a \
             volume of the kind `export`, whose `export.task` is the task of this answer. Download the file when its status is `ready`, and \
@@ -19,7 +19,7 @@ package enum ExportAPI {
 
     package static var downloadVolume: Endpoint<NoBody, NoDocument> {
         Endpoint(
-            .get, "/v1/volumes/{name}/content", "The file of an export.",
+            .get, "/v1/volumes/{name}/content", for: .user, "The file of an export.",
             """
             For managers, and for the users who share the export. Each server answers, also one that does not see the repository. The \
             answer has `Content-Length`, and ends early if the storage fails or the caller loses the permission. `sha256` of the volume is \

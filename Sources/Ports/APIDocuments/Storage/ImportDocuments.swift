@@ -1,7 +1,7 @@
 extension API {
     package static var importMachine: Endpoint<ImportMachineRequest, ImportDocument> {
         Endpoint(
-            .post, "/v1/imports", "Creates a virtual machine from an uploaded package, or shows what it would be.",
+            .post, "/v1/imports", for: .user, "Creates a virtual machine from an uploaded package, or shows what it would be.",
             """
             The package is an OVA or XVA file, a template of Oracle VM, a disk image, or a tar archive of an .ovf or .vmx file with its \
             disks. The machine keeps its UUID. It keeps its MAC addresses only for an administrator. `notes` names everything that is \

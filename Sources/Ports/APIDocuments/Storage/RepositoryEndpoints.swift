@@ -1,14 +1,14 @@
 extension API {
     package static var listRepositories: Endpoint<NoBody, Page<RepositoryDocument>> {
         Endpoint(
-            .get, "/v1/repositories", "The repositories: the parts of the pool's storage.",
+            .get, "/v1/repositories", for: .viewer, "The repositories: the parts of the pool's storage.",
             "Ordered by name. All accounts see all repositories, because every new disk needs one.",
             kind: .list(by: .repositoryName, hasHistory: true))
     }
 
     package static var createRepository: Endpoint<CreateRepositoryRequest, RepositoryDocument> {
         Endpoint(
-            .post, "/v1/repositories", "Adds a repository.",
+            .post, "/v1/repositories", for: .manager, "Adds a repository.",
             """
             For managers. Send the `path` of a folder that exists, or the `thinPool` of LVM. A server with the role `utility` then writes \
             an identity to the storage: `task` is the task for this. If the storage already has an identity, the repository uses it. \
@@ -20,21 +20,21 @@ extension API {
 
     package static var showRepository: Endpoint<NoBody, RepositoryDocument> {
         Endpoint(
-            .get, "/v1/repositories/{name}", "One repository, with its free space.",
+            .get, "/v1/repositories/{name}", for: .viewer, "One repository, with its free space.",
             "Includes the servers that see the repository. If they report different free space, the smallest value is shown.",
             problems: [.notFound])
     }
 
     package static var changeRepository: Endpoint<ChangeRepositoryRequest, RepositoryDocument> {
         Endpoint(
-            .patch, "/v1/repositories/{name}", "Renames a repository, or sets its overcommit limit.",
+            .patch, "/v1/repositories/{name}", for: .manager, "Renames a repository, or sets its overcommit limit.",
             "For managers. The paths of the disks do not change.",
             problems: [.notFound, .conflict])
     }
 
     package static var removeRepository: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/repositories/{name}", "Removes a repository from the pool. Its files stay.",
+            .delete, "/v1/repositories/{name}", for: .manager, "Removes a repository from the pool. Its files stay.",
             """
             For managers. Refused while a virtual machine, a template or a task uses a volume there. The repository can be added again \
             later.
@@ -44,7 +44,7 @@ extension API {
 
     package static var listFiles: Endpoint<NoBody, Page<StoredFileDocument>> {
         Endpoint(
-            .get, "/v1/repositories/{name}/files", "The files of a repository, with the volumes that they belong to.",
+            .get, "/v1/repositories/{name}/files", for: .viewer, "The files of a repository, with the volumes that they belong to.",
             """
             Ordered by path. The pool does not know files without `volume`. Only accounts that see the whole pool see these files, and the \
             pool never deletes them. A server that does not see the repository answers 307 with the address of a server that does.
@@ -55,21 +55,21 @@ extension API {
 
     package static var listBin: Endpoint<NoBody, BinDocument> {
         Endpoint(
-            .get, "/v1/repositories/{name}/bin", "The deleted volumes of a repository.",
+            .get, "/v1/repositories/{name}/bin", for: .viewer, "The deleted volumes of a repository.",
             "For accounts that see the whole pool. The newest first. A server that does not see the repository answers 307.",
             kind: .other, problems: [.notFound, .notReady, .storageUnavailable, .elsewhere])
     }
 
     package static var emptyBin: Endpoint<NoBody, DoneDocument> {
         Endpoint(
-            .delete, "/v1/repositories/{name}/bin", "Deletes the content of a repository's bin for good.",
+            .delete, "/v1/repositories/{name}/bin", for: .manager, "Deletes the content of a repository's bin for good.",
             "For managers. The pool does this by itself when 95 % of the space are used. Foreign files in the bin stay.",
             mayBeginTask: true, problems: [.notFound, .conflict])
     }
 
     package static var adoptRepository: Endpoint<AdoptRepositoryRequest, AdoptionDocument> {
         Endpoint(
-            .post, "/v1/repositories/{name}/adopt", "Takes over the machines, templates and disks in a repository.",
+            .post, "/v1/repositories/{name}/adopt", for: .administrator, "Takes over the machines, templates and disks in a repository.",
             """
             For administrators. Finds the objects that any pool has made or adopted here, also this one. Of Oracle VM 2.x, `running_pool` \
             and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and `sharedDisk` disks. \

@@ -3,6 +3,10 @@ import PoolModel
 /// The words of the messages about accounts, groups and permissions.
 enum AccountWords {
     static let all: [Message: String] = [
+        .accountEndsEarlier: """
+        This change gives access for longer than your own account lasts. => Choose an earlier end, or ask an administrator whose account \
+        does not expire.
+        """,
         .accountExists: """
         There is already an account named {account}. => Choose another name, or delete that account first[: `ovm account revoke \
         {account}`].{@account-revoke {account}}
@@ -59,8 +63,15 @@ enum AccountWords {
         """,
         .diskLimit: "{size} of disk space",
         .diskNeedsAdministrator: "Only an administrator may use {paths} as a disk. => {remedy}",
+        .diskOfOtherGroup: """
+        "{volume}" belongs to another group than the virtual machine "{vm}". => Give the disk to the group of the machine first[: `ovm \
+        disk set {volume} --group GROUP`], or ask a manager.
+        """,
         .diskOfOtherUser:
             "A virtual machine of another user already uses {paths}. => Choose another disk, or ask an administrator to make this change.",
+        .diskWouldLeaveGroup: """
+        The virtual machine "{vm}" has "{volume}", which stays in the former group. => Detach that disk first, or ask a manager.
+        """,
         .freshLoginNeeded: """
         This change gives access for longer than your {session?login session|token} lasts, so it needs a fresh login. => Log in again[ \
         (`ovm login`)], then repeat the change within {minutes} minutes.{@login}

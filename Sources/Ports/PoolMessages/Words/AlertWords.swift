@@ -5,6 +5,10 @@ enum AlertWords {
     static let all: [Message: String] = [
         .alertAddressInvalid: "A mail address is not valid. => Write each address like ops@example.org, without a name and without spaces.",
         .alertAgentBlocked: "The agent of server {server} waits for an operator. {reason}",
+        .alertAgentCrashed: """
+        The agent of server {server} has crashed{count>1? {count} times}. => Read the lines with `crash` in `journalctl -u ovm-agent` on \
+        that server. They name the requests that were in work. Report this as a bug in ovm. The alert ends after a day without a crash.
+        """,
         .alertAgentDown: """
         Agent down, server alive: server {server} does not answer the master, but renews its lease on the storage. Its virtual machines \
         keep running, and nobody can manage them. => Check its management network, and its agent[: `systemctl status ovm-agent` on \
@@ -62,6 +66,10 @@ enum AlertWords {
         .alertRepositoryNearlyFull: """
         Repository "{repository}" is nearly full. => Enlarge the storage, delete disks, or empty the bin[: `ovm storage empty-bin \
         {repository}`].{@storage-show {repository}}
+        """,
+        .alertSecretsExposed: """
+        A removed server knows {count} of the secrets that the pool still uses. => Replace them. If you have erased the disk of that \
+        server, dismiss the list.[ `ovm pool secrets ls` shows it.]
         """,
         .alertSendBusy: "Server {server} is busy with other tests of alerts. => Try again in a few seconds.",
         .alertSendFailed: """
@@ -128,5 +136,25 @@ enum AlertWords {
         .alertWebhookInvalid: """
         The URL of the webhook is not valid. => Begin it with https:// or http://. Use at most {limit} ASCII characters, and no spaces.
         """,
+        .exposedMailPassword: "The password for the mail server. => Change it there, then in the pool[: `ovm alert set --mail-password`].",
+        .exposedPassword: "The hash of the password of account {account}. => Set a new password[: `ovm account password {account}`].",
+        .exposedSecondFactor: """
+        The second factor of account {account}. => Remove it[: `ovm account second-factor rm {account}`]. The owner then sets up a new \
+        one.
+        """,
+        .exposedSecretsDismissed: "The list of the secrets that removed servers know was dismissed.",
+        .exposedTargetCredentials: """
+        The credentials for the backup target "{name}". => Make new ones at the target, and revoke the old ones. Then give them to the \
+        pool[: `ovm backup target set {name} {sftp?--ssh-key FILE|--access-key ID}`].
+        """,
+        .exposedTargetKey: """
+        The key of the backup target "{name}". It opens later backups too. => Add a target at a new address[ (`ovm backup target add`)], \
+        and move the plans to it. Then remove this one[: `ovm backup target rm {name}`].
+        """,
+        .exposedWebCertificate: """
+        The private key of the organisation's certificate. => Revoke the certificate, and set one with a new key[: `ovm pool certificate \
+        set`].
+        """,
+        .exposedWebhook: "The URL of the webhook. => Make a new one at its receiver, and give it to the pool[: `ovm alert set --webhook`].",
     ]
 }

@@ -69,7 +69,10 @@ enum MachineWords {
         Virtual machine {vm} was stopped or restarted while its console was being opened. => Open the console again[: `ovm vm \
         {kind=display?vnc|console} {vm}`].{@vm-{kind=display?vnc|console} {vm}}
         """,
-        .consoleOpened: "The {kind:console} of virtual machine {vm} on server {server} was opened.",
+        .consoleOpened: """
+        {kind=thumbnail?A thumbnail of the screen of virtual machine {vm} on server {server} was taken|The {kind:console} of virtual \
+        machine {vm} on server {server} was opened}.
+        """,
         .coreDumped: "The memory of virtual machine {vm} was dumped to {path} on server {server}.",
         .coreNotDumped: "The memory of virtual machine {vm} could not be dumped on server {server}. {cause}",
         .deletingSavedMemory: "The saved memory of the suspended virtual machine is being deleted.",

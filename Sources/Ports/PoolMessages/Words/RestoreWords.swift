@@ -59,6 +59,10 @@ enum RestoreWords {
         .restoreWasTested: """
         The restore test of "{vm}" has {failure?failed. {failure}|passed.}
         """,
+        .settingsUnconfirmed: """
+        "{name}" comes back with settings that only an administrator may choose: {settings}. Their author could become root on a server. \
+        => Confirm them only if you know where they come from[: add `--confirm {confirmation}`].
+        """,
         .tooManyRestores: "Too many restores are running. => Wait until some of them have ended[: `ovm task ls`].",
     ]
 }

@@ -272,6 +272,7 @@ enum StorageWords {
         {kind:noun:capital} "{volume}" is unusable after an error. => [`ovm {kind:command} show {volume}` shows the error.] Delete the \
         {kind:noun}[: `ovm {kind:command} rm {volume}`].{@{kind:command}-show {volume}}
         """,
+        .volumeKeptForMachine: "The file is gone, but a virtual machine still has its path. => Detach the disk, then delete it.",
         .volumeKindNotForMachine:
             "Only disks and ISO files can be created together with a virtual machine. => Remove \"{volume}\" from the request.",
         .volumeLimitReached: "The pool has reached its limit of {limit} disks and ISO files. => Delete some first.",

@@ -36,6 +36,8 @@ package enum AdoptionText {
         if let group = request.group { words += ["--group", group] }
         if let file = request.file { words += ["--file", quoted(file)] }
         words += (request.networks ?? []).map { "--map-network \(quoted("\($0.from)=\($0.to)"))" }
+        let codes = Set((request.confirm ?? []) + adoption.objects.compactMap(\.confirmation)).sorted()
+        if !codes.isEmpty { words += ["--confirm", quoted(codes.joined(separator: ","))] }
         let missing = adoption.bridges.filter { $0.network == nil }.map { "--map-network \(quoted("\($0.name)=NETWORK"))" }
         let command = TextTable.printable((words + missing).joined(separator: " "))
         blocks.append(sentence(of: adoption, isTrial: request.dryRun == true, command, needsNetworks: !missing.isEmpty) + "\n")
@@ -53,7 +55,7 @@ package enum AdoptionText {
 
     /// The name of a bridge comes from a foreign file, and people copy the command into a shell.
     private static func quoted(_ word: String) -> String {
-        guard word.contains(where: { !$0.isLetter && !$0.isNumber && !"._-=/".contains($0) }) else { return word }
+        guard word.contains(where: { !$0.isLetter && !$0.isNumber && !"._-=/,".contains($0) }) else { return word }
         return "'\(word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''"))'"
     }
 
@@ -71,6 +73,9 @@ package enum AdoptionText {
         let counts = isTrial ? "\(count("new")) new, \(rest)" : "\(count("adopted")) adopted, \(rest)"
         let state = isTrial ? " Nothing was changed." : ""
         if needsNetworks { return "\(counts)\(state) Choose networks from `ovm network ls`, then run `\(command)`." }
+        if adoption.objects.contains(where: { $0.confirmation != nil }) {
+            return "\(counts)\(state) Read the settings above. If you trust all of them, run `\(command)`."
+        }
         return isTrial && count("new") > 0 ? "\(counts)\(state) To adopt the new ones, run `\(command)`." : counts
     }
 }

@@ -44,17 +44,19 @@ struct AccountHandlers: Handlers {
             throw .badValue("name", wanted.name, expected: "1 to 64 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
         }
         let groups = try References.groups(wanted.groups ?? [])
+        let record: PasswordRecord? = if let password = wanted.password { try await api.passwords.record(of: password) } else { nil }
         let definition = AccountDefinition(
             name: wanted.name, role: try Self.role(wanted.role), seesWholePool: wanted.seesWholePool ?? groups.isEmpty,
             token: try wanted.tokenDigest.map { (text) throws(APIRefusal) in try Self.tokenDigest(text) },
-            password: try await SessionHandlers(api: api).passwordRecord(wanted.password, for: request), groups: groups,
+            password: record, groups: groups,
             lifetimeMilliseconds: try wanted.ttlSeconds.map { (seconds) throws(APIRefusal) in try Self.accountLifetime(seconds) })
         var withoutPassword = wanted
         withoutPassword.password = nil
         var digested = request.content
-        if let record = definition.password {
+        if let password = wanted.password {
+            let substitute = try await api.passwords.substitute(for: password, in: request)
             do {
-                digested = record.hash + (try APIJSON.bytes(of: withoutPassword))
+                digested = substitute + (try APIJSON.bytes(of: withoutPassword))
             } catch {
                 preconditionFailure("a request of texts and integers can always be encoded")
             }

@@ -27,27 +27,35 @@ actor PasswordDesk {
         return record != nil && Cryptography.areEqual(hash ?? [], compared.hash)
     }
 
-    /// Makes the record of a new password.
+    /// Makes the record of a new password, with a random salt.
     ///
-    /// The salt follows from the idempotency key and the path of `request`, and is random without a key. So a repeated request gets the
-    /// same hash, which can stand for the password in the digest of the request.
-    ///
-    /// - Throws: a refusal if the password is too short or too long, or if too many requests wait already.
-    nonisolated func record(of password: String, for request: APIRequest? = nil) async throws(APIRefusal) -> PasswordRecord {
+    /// - Throws: a refusal if the password is too short, too long or too common, or if too many requests wait already.
+    nonisolated func record(of password: String) async throws(APIRefusal) -> PasswordRecord {
         guard PasswordRule.accepts(password) else { throw Self.badLength(of: password) }
-        var salt = Cryptography.randomBytes(PasswordRecord.saltBytes)
-        if let request, let key = try request.clientKey() {
-            salt = Array(SHA256Digest(of: Array("\(key)\n\(request.path)".utf8)).bytes.prefix(PasswordRecord.saltBytes))
+        guard !PasswordRule.isCommon(password) else {
+            throw APIRefusal(
+                .badRequest, cause: "The password is among the first ones that an attacker tries.",
+                remedy: "Choose another one, such as four random words.")
         }
+        let salt = Cryptography.randomBytes(PasswordRecord.saltBytes)
         guard let hash = try await hash(password, salt: salt, cost: .standard),
             let record = PasswordRecord(salt: salt, hash: hash, cost: .standard)
-        else {
-            throw APIRefusal(
-                .internalError, cause: "This server does not have enough free memory to process a password.",
-                remedy: "Try again later. If the error repeats, ask an administrator to check the server's memory.")
-        }
+        else { throw Self.noMemory }
         return record
     }
+
+    /// Returns the bytes that stand for a password in the digest of a request. A repeated request gets the same ones, and they are as
+    /// costly to guess from as a stored hash. Empty without an idempotency key, because the request has no digest then.
+    nonisolated func substitute(for password: String, in request: APIRequest) async throws(APIRefusal) -> [UInt8] {
+        guard let key = try request.clientKey() else { return [] }
+        let salt = Array(SHA256Digest(of: Array("\(key)\n\(request.path)".utf8)).bytes.prefix(PasswordRecord.saltBytes))
+        guard let hash = try await hash(password, salt: salt, cost: .standard) else { throw Self.noMemory }
+        return hash
+    }
+
+    private static let noMemory = APIRefusal(
+        .internalError, cause: "This server does not have enough free memory to process a password.",
+        remedy: "Try again later. If the error repeats, ask an administrator to check the server's memory.")
 
     private static func badLength(of password: String) -> APIRefusal {
         let length = PasswordRule.length

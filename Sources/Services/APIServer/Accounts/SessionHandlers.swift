@@ -98,9 +98,10 @@ struct SessionHandlers: Handlers {
         } else if caller.payer != .account(account.id) {
             try Self.checkIsAdministrator(caller)
         }
-        let record = try await api.passwords.record(of: wanted.password, for: request)
+        let record = try await api.passwords.record(of: wanted.password)
+        let digested = try await api.passwords.substitute(for: wanted.password, in: request)
         return try await writes.write(
-            .account(.numbered(account.id), .setPassword(record)), for: request, body: record.hash,
+            .account(.numbered(account.id), .setPassword(record)), for: request, body: digested,
             AccountHandlers.account(name, for: caller, at: clock.now().wall))
     }
 
@@ -112,13 +113,6 @@ struct SessionHandlers: Handlers {
                 throw Self.wrongOldPassword
             }
         }
-    }
-
-    /// Makes the record of a new account's password. Only administrators may cause this work.
-    func passwordRecord(_ password: String?, for request: APIRequest) async throws(APIRefusal) -> PasswordRecord? {
-        guard let password else { return nil }
-        try Self.checkIsAdministrator(try await callers.caller(of: request))
-        return try await api.passwords.record(of: password, for: request)
     }
 
     static func checkIsAdministrator(_ caller: Caller) throws(APIRefusal) {

@@ -34,15 +34,12 @@ struct AlertHandlers: Handlers {
     }
 
     func showAlertSettings(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertSettingsDocument> {
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
-        return try await reads.answer(request, Self.settings)
+        try await reads.answer(request, Self.settings)
     }
 
     func changeAlertSettings(
         _ request: APIRequest, _ wanted: ChangeAlertSettingsRequest
     ) async throws(APIRefusal) -> Reply<AlertSettingsDocument> {
-        // The secrets of a request that would be refused must not reach the log.
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         let change = AlertSettingsChange(
             mailTo: wanted.mailTo, mailFrom: wanted.mailFrom, mailServer: wanted.mailServer, mailUser: wanted.mailUser,
             mailPassword: wanted.mailPassword, webhook: wanted.webhook, proxy: wanted.proxy)
@@ -53,7 +50,6 @@ struct AlertHandlers: Handlers {
     }
 
     func testAlerts(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertTestDocument> {
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         let read = try await reads.look(request, .stale) { state, context throws(APIRefusal) in state.nameOfServer(context.answeredBy) }
         let results = await api.alerts?.test() ?? []
         guard !results.isEmpty else { throw APIRefusal(.conflict, .alertsGoNowhere) }

@@ -65,7 +65,8 @@ struct BackupHandlers: Handlers {
             throw APIRefusal(PoolRefusal(.forceNeeded, message))
         }
         return try await writes.writeEnding(
-            .backup(.forget([backup.stored.id], target: backup.target, owners: isManual ? owners : nil)), for: request)
+            .backup(.forget([backup.stored.id], target: backup.target, owners: isManual ? owners : nil)),
+            for: request.with(backup: backup.stored))
     }
 
     func listBackupStatus(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<BackupStatusDocument>> {

@@ -68,7 +68,6 @@ struct BackupPlanHandlers: Handlers {
     }
 
     private func state(for request: APIRequest) async throws(APIRefusal) -> PoolView {
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
     }
 

@@ -1,3 +1,4 @@
+import AgentPorts
 import APIDocuments
 import OpenSSLTransport
 import PoolModel
@@ -60,6 +61,8 @@ package struct APIRequest: Sendable {
     var reader: PoolAccess.Reader?
     /// The bytes of the body, after the route has read them as a document.
     var content: [UInt8] = []
+    /// The backup that the request restores or deletes, for the audit log.
+    var backup: StoredBackup?
     let commits = CommitRecord()
     private var collectBody: BodyCollector
     private let passBody: BodyPassing?
@@ -86,6 +89,12 @@ package struct APIRequest: Sendable {
         guard target.utf8.count <= APILimits.pathBytes else {
             throw .pathTooLong
         }
+        guard headers.allValues(satisfy: APIJSON.hasFewMarks) else {
+            throw APIRefusal(
+                .badRequest, cause: "A header has a letter with more than \(APIJSON.markLimit) combining marks.",
+                remedy: "Remove these marks.")
+        }
+        guard APIJSON.hasFewMarks(target) else { throw .badValue("path", "", expected: "percent-encoded UTF-8") }
         let mark = target.utf8.firstIndex(of: UInt8(ascii: "?"))
         let query = try mark.map { (mark) throws(APIRefusal) in try PercentText.query(target[target.utf8.index(after: mark)...]) }
         head = Head(method, mark.map { String(target[..<$0]) } ?? target, query ?? [:], credential, address, host ?? address.description)
@@ -99,6 +108,12 @@ package struct APIRequest: Sendable {
         var request = self
         request.head = Head(head, credential)
         request.reader = nil
+        return request
+    }
+
+    func with(backup: StoredBackup?) -> APIRequest {
+        var request = self
+        request.backup = backup
         return request
     }
 
@@ -146,7 +161,7 @@ package struct APIRequest: Sendable {
 
     // Header names in lower case, as `headers` needs them.
     static let idempotencyKey = APIHeader.idempotencyKey.lowercased()
-    private static let reasonHeader = APIHeader.reason.lowercased()
+    static let reasonHeader = APIHeader.reason.lowercased()
 
     /// Whether the client sent a key that makes a repeated write take effect only once.
     var hasIdempotencyKey: Bool { headers[Self.idempotencyKey] != nil }

@@ -11,24 +11,60 @@ import PoolViews
 extension AuditLog {
     /// Records a change that this server carried out for a client, also that a console was opened.
     ///
-    /// The event of the change names the object. An entry without an event has changed nothing: the client repeated a request with the same
-    /// Idempotency-Key, and the first one is recorded.
+    /// The event of the change names the object. An entry without an event gets its line too, with the path of the request instead.
     func recordChange(_ command: PoolCommand, by principal: Principal, at index: LogIndex, _ request: APIRequest, in pool: PoolAccess) async
     {
         guard !command.writesTag || admits(.tagWriter(principal)) else { return }
         // The log of the server is for its administrators, so the record names everything.
-        let read = await pool.read(.stale, seenBy: .everything) { state, _ -> (event: PoolEvent, by: String)? in
-            guard let event = state.events(after: index.previous, most: 1)?.first, event.index == index else { return nil }
-            return (event, "\(event.principal.kind.rawValue)/\(state.name(of: event.principal))")
+        let read = await pool.read(.stale, seenBy: .everything) { state, _ in
+            let event = state.events(after: index.previous, most: 1)?.first
+            let originals = command.newVolumes.compactMap { Self.original(of: $0, state) }
+            return (event: event?.index == index ? event : nil, name: state.name(of: principal), originals: originals)
         }
-        guard case .value(.some(let found), _) = read else { return }
+        var found: (event: PoolEvent?, name: String, originals: [String]) = (nil, principal.name, [])
+        if case .value(let value, _) = read { found = value }
         record(
             "change",
             [
-                "account": found.by, "address": request.host, "request": request.operation,
-                "object": "\(found.event.objectKind)/\(found.event.object)", "event": found.event.kind, "index": "\(index)",
-                "reason": found.event.reason,
-            ])
+                "account": "\(principal.kind.rawValue)/\(found.name)", "address": request.host, "request": request.operation,
+                "object": found.event.map { "\($0.objectKind)/\($0.object)" }, "event": found.event?.kind,
+                "path": found.event == nil ? request.path : nil, "index": "\(index)",
+                "reason": found.event?.reason ?? request.headers[APIRequest.reasonHeader],
+                "copy-of": found.originals.joined(separator: ":"),
+            ], and: request.backup.map(Self.fields) ?? [:])
+    }
+
+    /// The name of the volume whose data a new one gets.
+    private static func original(of definition: VolumeDefinition, _ state: PoolView) -> String? {
+        switch definition.origin {
+        case .copy(.named(let name), _), .imported(.named(let name), _): name.text
+        case .copy(.numbered(let id), _), .imported(.numbered(let id), _): state.volume(id)?.name.text
+        case .restored(let entry, _): "bin/\(entry)"
+        default: nil
+        }
+    }
+
+    /// Says whose data a backup has.
+    private static func fields(of backup: StoredBackup) -> Fields {
+        let subject = backup.subject
+        return [
+            "backup": backup.id, "backup-of": "\(subject.kind == .pool ? "pool" : "vm")/\(subject.name)",
+            "backup-owner": subject.labels["ownerName"], "backup-group": subject.labels["groupName"],
+        ]
+    }
+
+    /// Records an accepted request that may have an effect, but has written nothing to the pool's log. It sends a test message or a
+    /// part of a file, for example.
+    func recordUnlessWritten(_ routed: RoutedRequest, by principal: Principal) {
+        let (operation, request) = (routed.route.declaration, routed.request)
+        guard operation.method != "GET", operation.kind != .read, !request.commits.hasCommit else { return }
+        guard operation.request != FileBytes.self || admits(.uploader(principal)) else { return }
+        record("accepted", ["account": principal.word, "address": request.host, "request": request.operation, "path": request.path])
+    }
+
+    /// The line that names a request if the agent crashes before its answer.
+    static func line(ofCrashDuring request: APIRequest, by principal: Principal?) -> String {
+        "crash" + text(of: ["account": principal?.word, "address": request.host, "request": request.operation, "path": request.path])
     }
 
     /// Records that a known caller was denied something, or that a change was refused.

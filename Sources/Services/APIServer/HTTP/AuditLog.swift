@@ -15,6 +15,8 @@ package final class AuditLog: Sendable {
     enum Source: Hashable, Sendable {
         /// An account that writes tags.
         case tagWriter(Principal)
+        /// An account that sends the parts of files.
+        case uploader(Principal)
         /// An account whose requests are refused.
         case refused(Principal)
         /// An address that sends wrong credentials.
@@ -38,14 +40,21 @@ package final class AuditLog: Sendable {
         }
     }
 
-    /// Writes a line with these fields. Fields without a value are left out.
-    func record(_ what: String, _ fields: KeyValuePairs<String, String?>) {
-        var line = what
+    typealias Fields = KeyValuePairs<String, String?>
+
+    /// Writes a line with these fields.
+    func record(_ what: String, _ fields: Fields, and more: Fields = [:]) {
+        log.info("\(what)\(Self.text(of: fields))\(Self.text(of: more))")
+    }
+
+    /// Returns each field with a space before it. Fields without a value are left out.
+    static func text(of fields: Fields) -> String {
+        var text = ""
         for (name, value) in fields {
             guard let value, !value.isEmpty else { continue }
-            line += " \(name)=\(Self.safe(value))"
+            text += " \(name)=\(safe(value))"
         }
-        log.info("\(line)")
+        return text
     }
 
     /// Writes how many records were left out since the last call.
@@ -57,6 +66,7 @@ package final class AuditLog: Sendable {
         let lines = counted.map { source, count -> (what: String, field: String, value: String?, count: Int) in
             switch source {
             case .tagWriter(let writer): ("tag-changes-left-out", "account", writer.word, count - APILimits.auditLines)
+            case .uploader(let sender): ("upload-parts-left-out", "account", sender.word, count - APILimits.auditLines)
             case .refused(let caller): ("refusals-left-out", "account", caller.word, count - APILimits.auditLines)
             case .stranger(let address): ("refused-credentials-left-out", "address", address.description, count - APILimits.auditLines)
             case .others: ("others-left-out", "address", nil, count)

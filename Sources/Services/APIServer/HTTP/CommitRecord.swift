@@ -6,12 +6,14 @@ import Synchronization
 final class CommitRecord: Sendable {
     private let hasCommitted = Atomic(false)
 
+    var hasCommit: Bool { hasCommitted.load(ordering: .relaxed) }
+
     func noteCommit() { hasCommitted.store(true, ordering: .relaxed) }
 
     /// Returns the refusal that the client may get. The status 503 promises that nothing was changed, so it becomes 504 after a commit.
     /// The refusal of a later write then says that a part was done.
     func corrected(_ refusal: APIRefusal) -> APIRefusal {
-        guard hasCommitted.load(ordering: .relaxed), refusal.problem.status <= 503, refusal.problem.kind != .gone else { return refusal }
+        guard hasCommit, refusal.problem.status <= 503, refusal.problem.kind != .gone else { return refusal }
         guard refusal.problem.status == 503 else {
             guard refusal.problem.refusal != nil else { return refusal }
             var partial = refusal

@@ -16,6 +16,8 @@ package struct NamedTexts: Sendable, ExpressibleByDictionaryLiteral {
     /// - Parameter name: the name in lower case.
     mutating func remove(_ name: String) { items.removeAll { Self.isSame($0.name, name) } }
 
+    func allValues(satisfy test: (String) -> Bool) -> Bool { items.allSatisfy { test($0.value) } }
+
     /// Returns the text with this name; nil if there is none. Repeated fields become one list (RFC 9110 §5.3).
     ///
     /// - Parameter name: the name in lower case.

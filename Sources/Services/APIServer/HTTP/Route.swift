@@ -13,6 +13,8 @@ final class Route: Sendable {
     /// The identifier of the operation in the OpenAPI document.
     let operation: String
     let access: APIOperation.Access
+    /// Nil if the route needs no credential.
+    let leastRole: OperatorRole?
     /// The valid query parameters. Any other name is refused, because it would be ignored.
     let query: [String]
     /// The only media type that the body may have. Web pages of other origins must not be able to send it.
@@ -74,6 +76,7 @@ final class Route: Sendable {
         pattern = declaration.pattern
         operation = declaration.identifier
         access = declaration.access
+        leastRole = OperatorRole(word: access.rawValue)
         query = declaration.query.map(\.name)
         mediaType = declaration.bodyMediaType
         self.handler = handler
@@ -85,10 +88,11 @@ final class Route: Sendable {
         }
     }
 
-    /// Refuses a known caller that may not even read here.
+    /// Refuses a known caller whose role is too low.
     func check(_ caller: Caller) throws(APIRefusal) {
-        guard access == .known, case .operator(_, _, _, .monitor) = caller else { return }
-        throw APIRefusal(PoolRefusal(.notAllowed, .monitorMayNot))
+        guard let leastRole, caller.role < leastRole else { return }
+        guard caller.role != .monitor else { throw APIRefusal(PoolRefusal(.notAllowed, .monitorMayNot)) }
+        throw APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: caller.principal.subject, role: leastRole)))
     }
 
     /// Returns the values of the pattern's parameters in a path that matches.

@@ -25,7 +25,6 @@ struct NetworkCheckHandlers: Handlers {
     }
 
     private func setting(of request: APIRequest) async throws(APIRefusal) -> Reading<Setting> {
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         return try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
             Setting(
                 network: try state.network(atPath: request.parameter("name")), servers: state.activeServers.filter { !$0.isWitness },

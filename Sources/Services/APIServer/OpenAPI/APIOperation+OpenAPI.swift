@@ -14,7 +14,7 @@ extension APIOperation {
             "responses": .object(responses),
         ]
         members["requestBody"] = requestBody
-        if access == .everyone { members["security"] = [] }
+        if access == .everyone { members["security"] = [] } else { members["x-least-role"] = .text(access.rawValue) }
         return .object(members)
     }
 

@@ -47,6 +47,8 @@ enum OpenAPIExample {
         "Backup.otherPool", "BackupResult.fault", "BackupResult.task", "BackupTarget.fault", "AddBackupTarget.privateKey",
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",
         "ChangeBackupTarget.caCertificate", "ChangeBackupTarget.key", "CreateSnapshot.memory",
+        "ExposedSecret.arguments", "RestoreBackup.confirm", "TestBackup.confirm", "RestorePool.confirm", "AdoptRepository.confirm",
+        "AdoptedObject.confirmation", "RestoredObject.confirmation",
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",

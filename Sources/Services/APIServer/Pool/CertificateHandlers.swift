@@ -22,8 +22,6 @@ struct CertificateHandlers: Handlers {
     }
 
     func setCertificate(_ request: APIRequest, _ wanted: SetCertificateRequest) async throws(APIRefusal) -> Reply<WebCertificateDocument> {
-        // The key of anybody else never reaches OpenSSL's parser.
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         return try await writes.write(.setCertificate(try Self.read(wanted, at: clock.now().wall)), for: request, Self.view)
     }
 
@@ -50,6 +48,11 @@ struct CertificateHandlers: Handlers {
         guard start.secondsSinceEpoch * 1_000 <= now.milliseconds, now.milliseconds < end.secondsSinceEpoch * 1_000 else {
             throw APIRefusal(
                 .badRequest, cause: "The certificate is valid only from \(start) until \(end).", remedy: "Use one that is valid now.")
+        }
+        guard !credential.lacksIssuer else {
+            throw APIRefusal(
+                .badRequest, cause: "The chain lacks the issuer of the certificate. Clients refuse it without an intermediate.",
+                remedy: "Append the certificates of the issuers to the file, or use the file with the full chain.")
         }
         return WebCertificate(
             chain: credential.chainText, privateKey: Array(wanted.privateKey.utf8),

@@ -24,9 +24,7 @@ struct JoinReading: Sendable {
         guard let storage = UniqueIdentifier(document.storage) else {
             throw .badField("storage", document.storage, expected: "a UUID in the 8-4-4-4-12 form")
         }
-        guard let name = ServerName(document.name) else {
-            throw .badValue("name", document.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
-        }
+        let name = try References.newServerName(document.name)
         processor = try document.processor.map { (document) throws(APIRefusal) in try ProcessorFacts(document) }
         let peer = try Self.address(document.peerAddress, "peerAddress")
         let query = try Self.address(document.apiAddress, "apiAddress")

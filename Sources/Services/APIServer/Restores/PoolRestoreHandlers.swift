@@ -2,6 +2,7 @@ import AgentCore
 import AgentPorts
 import APIDocuments
 import Backups
+import MachineDrafts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -20,7 +21,6 @@ struct PoolRestoreHandlers: Handlers {
         // A repeated request must not get the stored outcome of its first object for all others.
         let request = given.with(idempotencyKey: nil)
         let caller = try await callers.caller(of: request)
-        try SessionHandlers.checkIsAdministrator(caller)
         try RequestValues.check(wanted.next ?? 0, "position", 0...Int(Int32.max))
         let read = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             if let name = wanted.repository { _ = try state.repository(atPath: name) } else { _ = try state.repository(for: .zero) }
@@ -54,6 +54,7 @@ struct PoolRestoreHandlers: Handlers {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
                 (document.status, document.notes) = ("failed", [error.problem.whole])
+                document.confirmation = error.confirmation
             }
             done.append(document)
         }
@@ -116,8 +117,9 @@ struct PoolRestoreHandlers: Handlers {
             document.status = "left-out"
             return
         }
+        if let refusal = try ReturnReview(command, try await state(request)).refusal(unlessAmong: wanted.confirm) { throw refusal }
         guard !isTrial else { return }
-        let task = TaskID(try await writes.write(command, for: request).index.number)
+        let task = TaskID(try await writes.write(command, for: request.with(backup: object.source?.backup)).index.number)
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)
     }
 

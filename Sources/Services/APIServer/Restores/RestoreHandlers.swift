@@ -29,9 +29,9 @@ struct RestoreHandlers: Handlers {
         if !isInPlace, wanted.keepDisks == true { throw .surplusField("keepDisks", with: "`inPlace`", remedy: "Add `inPlace`.") }
         let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
-        let caller = try await user(of: request)
+        let caller = try await callers.caller(of: request)
         let source = try await RestoreSource.find(request.parameter("id"), for: request, api)
-        return try await begin(source, in: wanted.repository, request) { (restore, state) throws(APIRefusal) in
+        return try await begin(source, in: wanted.repository, confirmed: wanted.confirm, request) { (restore, state) throws(APIRefusal) in
             guard isInPlace else { return try restore.newMachine(named: name, group: group, by: caller) }
             guard let machine = source.namesake(in: state), source.belongs(to: machine, state) else {
                 throw APIRefusal(
@@ -43,7 +43,6 @@ struct RestoreHandlers: Handlers {
     }
 
     func attachBackup(_ request: APIRequest, _ wanted: AttachBackupRequest) async throws(APIRefusal) -> Reply<RestoreDocument> {
-        _ = try await user(of: request)
         _ = try await machine(wanted.vm, request)
         let source = try await RestoreSource.find(request.parameter("id"), for: request, api)
         return try await begin(source, in: wanted.repository, request) { (restore, state) throws(APIRefusal) in
@@ -52,14 +51,14 @@ struct RestoreHandlers: Handlers {
     }
 
     func testBackup(_ request: APIRequest, _ wanted: TestBackupRequest) async throws(APIRefusal) -> Reply<RestoreDocument> {
-        let caller = try await user(of: request)
+        let caller = try await callers.caller(of: request)
         let machine = try await machine(request.parameter("name"), request)
         if let identifier = wanted.backup { _ = try await RestoreSource.find(identifier, for: request, api) }
         let listings = try await BackupHandlers(api: api).listings(for: request)
         let source = try await reads.look(request, .stale) { state, _ throws(APIRefusal) in
             try RestoreSource.find(wanted.backup, of: machine, among: listings, state)
         }.document
-        return try await begin(source, in: wanted.repository, request) { (restore, state) throws(APIRefusal) in
+        return try await begin(source, in: wanted.repository, confirmed: wanted.confirm, request) { (restore, state) throws(APIRefusal) in
             let usual = state.plannedProbe(of: machine) ?? RestoreProbe()
             let probe = RestoreProbe(
                 consoleText: wanted.consoleText ?? usual.consoleText, timeoutSeconds: wanted.timeoutSeconds ?? usual.timeoutSeconds)
@@ -82,27 +81,25 @@ struct RestoreHandlers: Handlers {
         }
     }
 
-    /// Refuses a viewer before any program runs for the request.
-    private func user(of request: APIRequest) async throws(APIRefusal) -> Caller {
-        let caller = try await callers.caller(of: request)
-        guard caller.role >= .user else {
-            throw APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: caller.principal.subject, role: OperatorRole.user)))
-        }
-        return caller
-    }
-
     private func machine(_ name: String, _ request: APIRequest) async throws(APIRefusal) -> VirtualMachine {
         try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }.document
     }
 
     private func begin(
-        _ source: RestoreSource, in repository: String?, _ request: APIRequest,
+        _ source: RestoreSource, in repository: String?, confirmed: [String]? = nil, _ request: APIRequest,
         _ command: (inout MachineRestore, PoolView) throws(APIRefusal) -> PoolCommand
     ) async throws(APIRefusal) -> Reply<RestoreDocument> {
         let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
         let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
         var restore = try MachineRestore(source, saved, repository: repository, state, api.review)
-        let written = try await writes.write(try command(&restore, state), for: request)
+        let command = try command(&restore, state)
+        // The pool refuses such settings from all other roles.
+        if try await callers.caller(of: request).role == .administrator,
+            let refusal = try ReturnReview(command, state).refusal(unlessAmong: confirmed)
+        {
+            throw refusal
+        }
+        let written = try await writes.write(command, for: request.with(backup: source.backup))
         let read = try await writes.lookAfter(written) { [notes = restore.notes] state, _ throws(APIRefusal) in
             // After a repeated request, the result is that of the first one.
             var (machine, task) = (VirtualMachine?.none, PoolTask?.none)

@@ -19,7 +19,7 @@ struct MaintenanceHandlers: Handlers {
     let api: PoolAPI
 
     func planEvacuation(_ request: APIRequest) async throws(APIRefusal) -> Reply<EvacuationPlanDocument> {
-        let refusal = try await requireManager(request)
+        let refusal = try await lostRole(request)
         return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
             guard let plan = state.evacuationPlan(of: try state.server(atPath: request.parameter("name"))) else { throw refusal }
             return EvacuationPlanDocument(plan)
@@ -35,7 +35,7 @@ struct MaintenanceHandlers: Handlers {
     }
 
     func planPoolReboot(_ request: APIRequest) async throws(APIRefusal) -> Reply<RebootPlanDocument> {
-        let refusal = try await requireManager(request)
+        let refusal = try await lostRole(request)
         let wish = try Self.wish(
             RebootPoolRequest(
                 servers: request.query["servers"]?.split(separator: ",", omittingEmptySubsequences: false).map(String.init),
@@ -64,14 +64,10 @@ struct MaintenanceHandlers: Handlers {
         try await MachineActionHandlers(api: api).beginTask(.maintain(command), request)
     }
 
-    /// A forecast is expensive, and names the machines of all groups.
-    ///
-    /// - Returns: the refusal for a caller whose role is lowered before the read.
-    private func requireManager(_ request: APIRequest) async throws(APIRefusal) -> APIRefusal {
+    /// The refusal for a caller whose role is lowered between the check of the router and the read.
+    private func lostRole(_ request: APIRequest) async throws(APIRefusal) -> APIRefusal {
         let caller = try await callers.caller(of: request)
-        let refusal = APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: caller.principal.subject, role: OperatorRole.manager)))
-        guard caller.role >= .manager else { throw refusal }
-        return refusal
+        return APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: caller.principal.subject, role: OperatorRole.manager)))
     }
 
     private static func wish(_ wanted: RebootPoolRequest) throws(APIRefusal) -> PoolReboot {

@@ -38,9 +38,7 @@ struct ServerHandlers: Handlers {
     }
 
     func renameServer(_ request: APIRequest, _ wanted: RenameServerRequest) async throws(APIRefusal) -> Reply<ServerDocument> {
-        guard let name = ServerName(wanted.name) else {
-            throw .badValue("name", wanted.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
-        }
+        let name = try References.newServerName(wanted.name)
         let written = try await writes.write(.server(try References.server(request), .rename(name)), for: request)
         let read = try await writes.lookAfter(written, about: .server(name.text)) { state, context throws(APIRefusal) in
             // Somebody may have renamed the server again.

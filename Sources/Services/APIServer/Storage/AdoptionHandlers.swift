@@ -37,8 +37,6 @@ struct AdoptionHandlers: Handlers {
             return (state, repository, context.answeredBy)
         }
         let (state, repository, server) = read.document
-        // A vm.cfg has passwords, and any file of the repository can become a disk.
-        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
         let mappings = wanted.networks ?? []
         guard wanted.file == nil || mappings.isEmpty else {
             throw APIRefusal(.badRequest, cause: "A single file has no networks.", remedy: "Leave out the file, or the mappings.")
@@ -50,7 +48,11 @@ struct AdoptionHandlers: Handlers {
             content = wanted.file == nil ? try await self.content(of: repository, survey, server, state) : .init(survey: survey)
         } catch { throw APIRefusal(error) }
         if let file = wanted.file { plan.add(file, content.survey, state) } else { try plan.add(content, mappings, state) }
-        if wanted.dryRun != true { try await carryOut(&plan, request) }
+        if wanted.dryRun == true {
+            plan.review(confirmed: wanted.confirm, state)
+        } else {
+            try await carryOut(&plan, confirmed: wanted.confirm, state, request)
+        }
         return Reply(plan.document, read)
     }
 
@@ -64,7 +66,9 @@ struct AdoptionHandlers: Handlers {
     }
 
     /// Adopts new objects for a few seconds, one after the other.
-    private func carryOut(_ plan: inout AdoptionPlan, _ request: APIRequest) async throws(APIRefusal) {
+    private func carryOut(_ plan: inout AdoptionPlan, confirmed: [String]?, _ state: PoolView, _ request: APIRequest)
+        async throws(APIRefusal)
+    {
         // A repeated request begins with another object, and must not get the stored outcome of the first one. It adopts nothing twice,
         // because the pool then has the UUID or the file.
         let request = request.with(idempotencyKey: nil)
@@ -74,7 +78,7 @@ struct AdoptionHandlers: Handlers {
             guard let wish = plan.steps[step].wish else { continue }
             guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
             do throws(APIRefusal) {
-                let command = try plan.command(for: wish)
+                let command = try plan.command(for: wish, confirmed: confirmed, state)
                 let task = TaskID(try await writes.write(command, for: request).index.number)
                 if case .createMachine(let machine) = command, machine.volumes.isEmpty {
                     plan.adopted(step, by: nil)
@@ -85,7 +89,7 @@ struct AdoptionHandlers: Handlers {
             } catch {
                 // Without an outcome, the next request finds out what was adopted.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
-                plan.refused(step, because: error.problem.whole)
+                plan.refused(step, by: error)
             }
         }
     }

@@ -79,7 +79,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
     private func openHere(_ request: ConsoleRequest) async throws(ConsoleFailure) -> any ConsoleStream {
         switch request.kind {
         case .log: return FinishedConsole(try await consoles.consoleLog(of: request.machine, in: pool))
-        case .display: return try await consoles.console(of: try await domain(of: request), .display)
+        case .display, .thumbnail: return try await consoles.console(of: try await domain(of: request), .display)
         case .text: return try await openText(of: try await domain(of: request))
         }
     }

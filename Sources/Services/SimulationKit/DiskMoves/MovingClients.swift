@@ -73,7 +73,20 @@ final class MovingClients {
         case 8, 9: return .migrateMachine(machine.id, MigrationRequest())
         case 10: return disk.state.job.map { .cancelTask($0) }
         case 11: return random.happens(500_000) ? .stopMachine(machine.id, force: true) : .rebootMachine(machine.id, force: true)
-        default: return machine.placement == nil ? .startMachine(machine.id) : nil
+        default: return machine.placement == nil ? .startMachine(machine.id) : Self.intrusion(during: disk.state.job, state)
         }
+    }
+
+    /// Tries to give the unfinished copy of a move to another machine. That machine would keep the path if the move fails.
+    private static func intrusion(during move: TaskID?, _ state: PoolState) -> PoolCommand? {
+        guard let move, state.formatVersion >= PoolLimits.securityFormat, let name = VirtualMachineName("intruder"),
+            let copy = state.volumes.values.filter({ $0.state == .making(move) && $0.madeWith == nil }).min(by: { $0.id < $1.id })
+        else { return nil }
+        let disks = [MachineDisk(state.path(of: copy))]
+        return .createMachine(
+            MachineDefinition(
+                name: name, uuid: UniqueIdentifier(high: mark, low: mark), configuration: "",
+                requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(256), virtualCPUs: 1, disks: disks),
+                preferredServers: [], hostSettings: []))
     }
 }

@@ -11,6 +11,18 @@ struct RestorePlaceArgument: ParsableArguments {
     var repository: String?
 }
 
+/// The confirmation of settings that come back from a repository or from a backup.
+struct ConfirmOption: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Accept settings that only an administrator may choose. The command lists them with their code. Commas separate several codes.",
+            valueName: "code"))
+    private var confirm: [String] = []
+
+    /// Nil if there are none.
+    var codes: [String]? { confirm.isEmpty ? nil : confirm.flatMap { $0.split(separator: ",") }.map(String.init) }
+}
+
 /// Runs a command that begins a restore, and waits for its task.
 private struct Restoring {
     let options: ClientOptions
@@ -70,6 +82,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     @OptionGroup var place: RestorePlaceArgument
     @Option(help: ArgumentHelp("The group of the new machine (default: its former group).", valueName: "group"), completion: .groupNames)
     var group: String?
+    @OptionGroup var confirm: ConfirmOption
 
     func validate() throws {
         if inPlace, name != nil || group != nil { throw ValidationError("--in-place keeps the name and the group. Omit --as and --group.") }
@@ -77,8 +90,9 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let request = RestoreBackupRequest(
+        var request = RestoreBackupRequest(
             name: name, inPlace: inPlace ? true : nil, keepDisks: keepDisks ? true : nil, repository: place.repository, group: group)
+        request.confirm = confirm.codes
         try await Restoring(options: options, reason: reason, wait: wait).run { client in
             try await client.call(RestoreAPI.restoreBackup, id, body: request)
         } sentence: { restore, cause in
@@ -142,6 +156,7 @@ struct BackupTestCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The time for the guest, up to 1h (default: that of the plan, or 5m).", valueName: "duration"))
     var timeout: String?
     @OptionGroup var place: RestorePlaceArgument
+    @OptionGroup var confirm: ConfirmOption
 
     private var seconds: Int? { timeout.flatMap(QuantityText.seconds).map { Int(clamping: $0) } }
 
@@ -151,7 +166,8 @@ struct BackupTestCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let request = TestBackupRequest(backup: backup, consoleText: consoleText, timeoutSeconds: seconds, repository: place.repository)
+        var request = TestBackupRequest(backup: backup, consoleText: consoleText, timeoutSeconds: seconds, repository: place.repository)
+        request.confirm = confirm.codes
         try await Restoring(options: options, reason: reason, wait: wait).run { client in
             try await client.call(RestoreAPI.testBackup, machine, body: request)
         } sentence: { restore, _ in
@@ -205,10 +221,12 @@ struct PoolRestoreCommand: AsyncParsableCommand {
     @OptionGroup var place: RestorePlaceArgument
     @Flag(help: "Only show what would be restored.")
     var dryRun = false
+    @OptionGroup var confirm: ConfirmOption
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
             var request = RestorePoolRequest(target: target, backup: backup, repository: place.repository, dryRun: dryRun ? true : nil)
+            request.confirm = confirm.codes
             var restore = try await client.call(RestoreAPI.restorePool, body: request)
             while let next = restore.next {
                 Console.note("\(next) of \(restore.total) objects are read.\n")

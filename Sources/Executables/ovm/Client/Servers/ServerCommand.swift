@@ -83,8 +83,8 @@ struct ServerCommand: AsyncParsableCommand {
 
                 To add a removed server again, run `ovm pool join` on it with a new join token.
 
-                Each server stores the data of all accounts. If the server was sold or stolen, assume that all tokens and passwords have \
-                leaked. Change them with `ovm account rotate-token` and `ovm account password`.
+                Each server has the secrets of the pool on its disk. The command lists them, each with the command that replaces it. An \
+                alert stays until that is done, or until `ovm pool secrets dismiss`.
 
                   ovm server remove charlie --reason "sold"
                 """, aliases: ["rm", "delete"])
@@ -101,9 +101,11 @@ struct ServerCommand: AsyncParsableCommand {
             }
         }
 
-        /// Warns if the pool cannot lose another server. The removal has succeeded, so a failed question is no error.
+        /// Lists the secrets to replace, and warns if the pool cannot lose another server. The removal has succeeded, so a failed question is no error.
         private static func warn(_ client: PoolClient) async {
             do throws(ClientError) {
+                let exposed = try await client.call(ExposedSecretAPI.listExposedSecrets)
+                if !exposed.secrets.isEmpty { Console.note(ExposedSecretText.text(of: exposed) + "\n") }
                 let left = try await client.servers().elements.count
                 if let warning = ServerText.warning(ofServersLeft: left) { Console.complain(warning) }
             } catch {

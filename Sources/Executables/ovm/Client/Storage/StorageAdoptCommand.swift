@@ -26,6 +26,9 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             The virtual machines keep their UUIDs and MAC addresses. They stay off until you start them. If you run the command again, it \
             skips everything that is already adopted.
 
+            Anybody who can write to the repository can change a vm.cfg. So a machine or a template is left out if it has settings or \
+            disks that only an administrator may choose. The command lists them with a code, and --confirm accepts them.
+
             A machine is left out while the pool has no network with the name of its bridge. --dry-run lists these bridges, and \
             --map-network replaces them. The exit status is 1 if a machine or a template of Oracle VM was left out.
 
@@ -49,11 +52,13 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Adopt only this raw disk or ISO file, whoever has made it.", valueName: "path"))
     var file: String?
     @OptionGroup var networks: NetworkMapOption
+    @OptionGroup var confirm: ConfirmOption
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let request = AdoptRepositoryRequest(
+            var request = AdoptRepositoryRequest(
                 dryRun: dryRun ? true : nil, group: group, file: file, networks: networks.mappings.isEmpty ? nil : networks.mappings)
+            request.confirm = confirm.codes
             var adoption = try await client.adoptRepository(name, request)
             while !dryRun, adoption.remaining > 0 {
                 let before = adoption.remaining
@@ -64,6 +69,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             let failed = wait.noWait ? 0 : try await failures(of: adoption.objects.compactMap(\.task), client)
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, after: request) }
             if file != nil, adoption.objects.contains(where: { $0.status == "left-out" }) { throw ExitCode(1) }
+            if !dryRun, adoption.objects.contains(where: { $0.confirmation != nil }) { throw ExitCode(1) }
             guard failed == 0 else {
                 Console.complain(
                     "The repository was only partly adopted, because \(failed) of the tasks failed. `ovm task ls` shows why.")

@@ -12,6 +12,7 @@ struct ConsoleHandlers: Handlers {
     static let routes = [
         Route(API.openConsole, openConsole),
         Route(API.openDisplay, openDisplay),
+        Route(API.openThumbnail, openThumbnail),
         Route(API.showConsoleLog, showConsoleLog),
     ]
 
@@ -20,6 +21,8 @@ struct ConsoleHandlers: Handlers {
     func openConsole(_ request: APIRequest) async throws(APIRefusal) -> APIReply { try await openSocket(.text, request) }
 
     func openDisplay(_ request: APIRequest) async throws(APIRefusal) -> APIReply { try await openSocket(.display, request) }
+
+    func openThumbnail(_ request: APIRequest) async throws(APIRefusal) -> APIReply { try await openSocket(.thumbnail, request) }
 
     func showConsoleLog(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let consistency = try RequestValues.consistency(of: request)
@@ -44,8 +47,10 @@ struct ConsoleHandlers: Handlers {
         let opening = try WebSocketOpening(request)
         let permit = try await callers.keepPermit(among: api.consoleLimit, for: try await callers.caller(of: request), "open consoles")
         let (stream, read) = try await open(kind, request, .linearizable)
-        let machine = read.document.wanted.machine
-        let session = ConsoleSession(service: api, request: request, machine: machine, opening: opening, stream: stream, permit: permit)
+        let session = ConsoleSession(
+            service: api, request: request, machine: read.document.wanted.machine, opening: opening,
+            stream: kind == .thumbnail ? ViewOnlyDisplay(stream) : stream, permit: permit,
+            lifetime: kind == .thumbnail ? APILimits.thumbnailLifetime : nil)
         return APIReply(status: 101, headers: [], content: .console(session))
     }
 
@@ -67,6 +72,8 @@ struct ConsoleHandlers: Handlers {
             }
             guard let place = state.consolePlace(of: machine, kind) else { throw Self.withoutConsole(machine) }
             let principal = String(decoding: caller.principal.description.utf8.prefix(ConsoleLimits.principalBytes), as: UTF8.self)
+            // An older format has no thumbnails.
+            let kind = kind == .thumbnail && state.formatVersion < PoolLimits.securityFormat ? .display : kind
             let wanted = ConsoleRequest(kind, of: machine.id, name: machine.name, epoch: place.epoch, principal: principal)
             return (wanted, place.server, context.mastership.master != nil)
         }
@@ -80,7 +87,7 @@ struct ConsoleHandlers: Handlers {
         do throws(APIRefusal) {
             if hasMaster {
                 _ = try await writes.write(
-                    .openConsole(wanted.machine, epoch: wanted.epoch, kind), principal: caller.principal, for: request, body: [])
+                    .openConsole(wanted.machine, epoch: wanted.epoch, wanted.kind), principal: caller.principal, for: request, body: [])
             } else {
                 try api.audit.recordMasterlessConsole(of: wanted.name, by: caller.principal, request)
             }

@@ -15,6 +15,8 @@ package struct ConsoleSession: Sendable {
     let opening: WebSocketOpening
     let stream: any ConsoleStream
     let permit: ConcurrencyLimit.Ticket
+    /// Nil for a console without a time limit.
+    var lifetime: Duration?
 
     /// Transfers data between client and console. Ends when one side closes, the caller loses the right to the console, or the task is
     /// cancelled.
@@ -26,6 +28,7 @@ package struct ConsoleSession: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask { await watch(socket) }
             group.addTask { await awaitExpiry(socket) }
+            if let lifetime { group.addTask { await end(socket, after: lifetime) } }
             await ConsoleRelay.run(socket, stream)
             group.cancelAll()
         }
@@ -46,6 +49,12 @@ package struct ConsoleSession: Sendable {
                 return
             }
         }
+    }
+
+    private func end(_ socket: any ConsoleStream, after lifetime: Duration) async {
+        do { try await Task.sleep(for: lifetime) } catch { return }
+        socket.close(nil)
+        stream.close(nil)
     }
 
     /// Ends the session when the caller's account expires.

@@ -1,0 +1,123 @@
+import APIDocuments
+import OpenSSLTransport
+package import PoolModel
+package import PoolRequests
+package import PoolStateMachine
+import VMConfigFile
+
+/// The one review of an object that comes back from a repository or from a backup target.
+///
+/// The pool accepts everything from an administrator. But here somebody else may have written the text: anybody who can write to the
+/// storage, or who has the key of the target. So the administrator must confirm the settings that can make their author root.
+///
+/// The confirmation is a digest of these settings. So it does not fit a text that was changed after he has read the list.
+package struct ReturnReview {
+    private static let shownBytes = 400
+
+    private let state: PoolView
+    /// The paths of the volumes that come back with the object, or beside it.
+    private let volumePaths: Set<String>
+    private var name = ""
+    /// `shown` has no password.
+    private var settings: [(shown: String, exact: String)] = []
+
+    /// - Parameter expected: the paths of the volumes that other commands of the same work make.
+    package init(_ command: PoolCommand, _ state: PoolView, besides expected: Set<String> = []) throws(APIRefusal) {
+        self.state = state
+        volumePaths = expected
+        try add(command, creating: Set(Self.pathsOfNewVolumes(in: command, state)))
+    }
+
+    /// The code that confirms the settings. Objects with the same settings have the same code. Nil if there is nothing to confirm.
+    package var confirmation: String? {
+        guard !settings.isEmpty else { return nil }
+        let text = settings.map { "\($0.exact.utf8.count) \($0.exact)" }.joined()
+        return String(SHA256Digest(of: Array(text.utf8)).hexadecimal.prefix(20))
+    }
+
+    /// Returns the refusal that lists the settings. Nil if there are none, or if one of the codes confirms them.
+    package func refusal(unlessAmong confirmed: [String]?) -> APIRefusal? {
+        guard let confirmation, confirmed?.contains(confirmation) != true else { return nil }
+        return APIRefusal(.conflict, .settingsUnconfirmed(name: name, settings: settings.map(\.shown), confirmation: confirmation))
+    }
+
+    package static func pathsOfNewVolumes(in command: PoolCommand, _ state: PoolView) -> [String] {
+        command.newVolumes.compactMap { volume in
+            let repository: Repository? =
+                switch volume.repository {
+                case .named(let name): state.repository(named: name)
+                case .numbered(let id): state.repository(id)
+                }
+            guard let place = repository?.place else { return nil }
+            if case .adopted(let file) = volume.origin { return place.path(of: file) }
+            return place.path(of: volume.kind.file(named: volume.name, in: place.kind))
+        }
+    }
+
+    private mutating func add(_ command: PoolCommand, creating created: Set<String>) throws(APIRefusal) {
+        switch command {
+        case .createMachine(let machine), .restore(.test(_, let machine, _)):
+            name = machine.name.text
+            try add(machine.hostSettings, in: machine.configuration)
+            add(machine.requirements.disks, creating: created)
+        case .createTemplate(let template):
+            name = template.name.text
+            try add(template.hostSettings, in: template.configuration)
+            add(template.requirements.disks, creating: created)
+        case .restore(.replace(.numbered(let id), let change, _, _)):
+            let machine = state.machine(id)
+            name = machine?.name.text ?? ""
+            try add(change.hostSettings, in: change.configuration)
+            add(change.requirements.disks.added(to: machine?.requirements.disks ?? []), creating: created)
+        case .restore(.create(let creation, _)): try add(creation, creating: created)
+        case .createAccount(let account) where account.role == .administrator:
+            name = account.name
+            let identity = account.externalIdentity.map { " for \(APIRefusal.shown($0.subject)) of \(APIRefusal.shown($0.issuer))" } ?? ""
+            let exact = [account.name, account.externalIdentity?.issuer ?? "", account.externalIdentity?.subject ?? ""]
+            settings.append(("the role administrator\(identity)", "\(exact) \(account.password?.hash ?? [])"))
+        default: break
+        }
+    }
+
+    private mutating func add(_ hostSettings: [HostSetting]?, in text: String) throws(APIRefusal) {
+        guard hostSettings?.isEmpty != true else { return }
+        let exact = try MachineReading.parse(text).settings
+        let shown = try MachineReading.parse(DomainConfigurationText.hidingPasswords(in: text)).settings
+        for setting in hostSettings ?? [.invalidConfiguration] {
+            switch setting {
+            case .display: settings.append(("a display that a process of root serves", "display"))
+            // The confirmation fits only this whole text.
+            case .invalidConfiguration: settings.append(("settings that Xen cannot read", text))
+            case .more(let count): settings.append(("\(count) more that are not shown", text))
+            case .key(let word), .disk(let word, _), .interface(let word, _):
+                settings.append((Self.quoted(shown.text(of: setting) ?? word), exact.text(of: setting) ?? word))
+            }
+        }
+    }
+
+    private mutating func add(_ disks: [MachineDisk], creating created: Set<String>) {
+        for disk in disks {
+            let path = StoragePath.normalized(disk.path)
+            guard !created.contains(path), !volumePaths.contains(path), state.needsAdministrator(forDisk: path) else { continue }
+            settings.append(("the disk \(Self.quoted(disk.path))", "path \(disk.path) \(disk.access.rawValue)"))
+        }
+    }
+
+    /// The text is hostile, and goes to a terminal.
+    private static func quoted(_ text: String) -> String {
+        let bytes = text.utf8.prefix(shownBytes).map { (0x20..<0x7F).contains($0) && $0 != UInt8(ascii: "`") ? $0 : UInt8(ascii: "?") }
+        let rest = text.utf8.count - bytes.count
+        return "`\(String(decoding: bytes, as: UTF8.self))`" + (rest > 0 ? " and \(rest) more bytes" : "")
+    }
+}
+
+extension APIRefusal {
+    /// The code with which an administrator can confirm the refused settings. Nil for all other refusals.
+    package var confirmation: String? {
+        if problem.code == Message.settingsUnconfirmed.code, case .text(let code)? = problem.arguments?["confirmation"] {
+            code
+        } else {
+            nil
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import APIClient
+import Foundation
+import NIOCore
+import NIOPosix
+import Testing
+
+@Suite("Attacks on real agents", .serialized, .timeLimit(.minutes(5)))
+struct AttackTests {
+    private let pool: KilledPool
+    private let server: String
+    private var scene: ProgramScene { pool.scene }
+    private var visits: String { "\(scene.folder)/visited" }
+    private var storage: String { "\(pool.folder)/storage" }
+
+    init() throws {
+        pool = try KilledPool(servers: 1)
+        server = try #require(pool.file.servers.first?.name)
+        try scene.eventually("the restarted agent") { try run("vm stop --all --force --yes").status == 0 }
+        try ovm("vm rm --all --yes")
+    }
+
+    private func run(_ line: String, input: String? = nil) throws -> ProgramScene.Outcome {
+        try scene.run(line.split(separator: " ").map(String.init) + ["--pool", "\(pool.folder)/pool.json"], input: input)
+    }
+
+    @discardableResult
+    private func ovm(_ line: String) throws -> String {
+        let outcome = try run(line)
+        try #require(outcome.status == 0, "\(line): \(outcome.output)\(outcome.errors)")
+        return outcome.output
+    }
+
+    /// Starts the agent again, with its journal in a file.
+    private func watchAgent() throws -> (process: Process, lines: () throws -> [Substring]) {
+        pool.kill(server)
+        let agent = try scene.launch(["agent", "run", "--data", pool.directory(server)])
+        try scene.eventually("the agent") { try run("pool master").status == 0 }
+        return (agent.process, { try String(contentsOfFile: agent.output + ".err", encoding: .utf8).split(separator: "\n") })
+    }
+
+    private func addTarget() throws {
+        let target = "\(scene.folder)/target"
+        try FileManager.default.copyItem(atPath: "\(LayoutRoot.path)/Tests/BackupStoreTests/Repository", toPath: target)
+        for folder in ["data", "index", "locks", "snapshots"] {
+            try FileManager.default.createDirectory(atPath: "\(target)/\(folder)", withIntermediateDirectories: false)
+        }
+        try "test key 4711".write(toFile: "\(scene.folder)/key.txt", atomically: true, encoding: .utf8)
+        try ovm("backup target add vault \(target) --key-file \(scene.folder)/key.txt")
+    }
+
+    private static func code(in outcome: ProgramScene.Outcome) throws -> Substring {
+        try #require((outcome.output + outcome.errors).firstMatch(of: /--confirm ([0-9a-f]{20})/), "\(outcome)").1
+    }
+
+    @Test("a machine does not start with a link in the place of its volume")
+    func followsNoLink() throws {
+        let disk = "\(storage)/disks/web-disk1.img"
+        try ovm("vm create web --memory 64M --disk 8M")
+        try Data(count: 8 << 20).write(to: URL(filePath: "\(scene.folder)/secret"))
+        try FileManager.default.moveItem(atPath: disk, toPath: "\(scene.folder)/kept")
+        try FileManager.default.createSymbolicLink(atPath: disk, withDestinationPath: "\(scene.folder)/secret")
+
+        #expect(try run("vm start web").status == 1)
+
+        try FileManager.default.removeItem(atPath: disk)
+        try FileManager.default.moveItem(atPath: "\(scene.folder)/kept", toPath: disk)
+        try ovm("vm start web")
+    }
+
+    @Test("a planted description is adopted only with the code of exactly its settings")
+    func reviewsDescription() throws {
+        try ovm("vm create web --memory 96M --disk 8M")
+        var found: (path: String, text: String)?
+        try scene.eventually("the description") {
+            let names = try FileManager.default.subpathsOfDirectory(atPath: storage).filter { $0.wholeMatch(of: /\.ovm\/[^.].*/) != nil }
+            let files = try names.map { ("\(storage)/\($0)", try String(contentsOfFile: "\(storage)/\($0)", encoding: .utf8)) }
+            found = files.first { $0.1.contains("memory = 96") }
+            return found != nil
+        }
+        let (path, text) = try #require(found)
+        try ovm("vm rm web")
+        try scene.eventually("the removal of the description") { !FileManager.default.fileExists(atPath: path) }
+        func plant(_ program: String) throws {
+            let forged = text.replacing("memory = 96", with: "device_model_override = '\(program)'\nmemory = 96")
+            try forged.write(toFile: path, atomically: true, encoding: .utf8)
+        }
+        try plant("/bin/true")
+
+        let listed = try run("storage adopt main")
+        #expect(listed.status == 1 && listed.output.contains("/bin/true"), "\(listed)")
+        try plant("/bin/sh")
+        let changed = try run("storage adopt main --confirm \(try Self.code(in: listed))")
+
+        #expect(try changed.status == 1 && ovm("vm ls -o name").isEmpty, "\(changed)")
+        try ovm("storage adopt main --confirm \(try Self.code(in: changed))")
+        #expect(try ovm("vm show web --config").contains("/bin/sh"))
+    }
+
+    @Test("a backup with a boot loader comes back only after a confirmation, and the audit log says whose data it has")
+    func reviewsBackup() throws {
+        let agent = try watchAgent()
+        try addTarget()
+        try ovm("disk create data --size 8M")
+        let text = "name = 'web'\nmemory = 64\nbootloader = '/bin/sh'\ndisk = ['\(storage)/disks/data.img,raw,xvda,w']\n"
+        try text.write(toFile: "\(scene.folder)/web.cfg", atomically: true, encoding: .utf8)
+        try ovm("vm create -f \(scene.folder)/web.cfg")
+        try ovm("backup run web")
+        // The machine has no such setting, so the backup is like a forged one.
+        let edit = ["vm", "edit", "web", "--pool", "\(pool.folder)/pool.json"]
+        try #require(try scene.run(edit, variables: ["VISUAL": "sed -i /bootloader/d"]).status == 0)
+        let backup = try #require(try ovm("backup ls web -o name").split(separator: "\n").last)
+
+        let tested = try run("backup test web --timeout 5s")
+        let restored = try run("backup restore \(backup)")
+
+        #expect(tested.status == 1 && tested.errors.contains("/bin/sh"), "\(tested)")
+        #expect(try restored.status == 1 && ovm("vm ls -o name") == "web\n", "\(restored)")
+        try ovm("backup restore \(backup) --confirm \(try Self.code(in: restored))")
+        try ovm("backup rm \(backup) --force")
+        let changes = try agent.lines().filter { $0.contains("change account=") }
+        #expect(changes.contains { $0.contains("request=backUpMachine ") }, "\(changes)")
+        for request in ["restoreBackup", "deleteBackup"] {
+            #expect(changes.contains { $0.contains("request=\(request) ") && $0.contains(" backup-of=vm/web") }, "\(changes)")
+        }
+    }
+
+    @Test("after a crash, the journal names the request that was in work, and the pool has an alert")
+    func recordsCrash() throws {
+        let agent = try watchAgent()
+        // The webhook never answers, so the request stays in work.
+        let hook = try ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .childChannelInitializer { [visits] in
+                _ = FileManager.default.createFile(atPath: visits, contents: nil)
+                return $0.eventLoop.makeSucceededVoidFuture()
+            }
+            .bind(host: "127.0.0.1", port: 0).wait()
+        defer { hook.close(promise: nil) }
+        let port = try #require(hook.localAddress?.port)
+        try #require(try run("alert set --webhook", input: "http://127.0.0.1:\(port)/\n").status == 0)
+        _ = try scene.launch(["alert", "test", "--pool", "\(pool.folder)/pool.json"])
+        try scene.eventually("the test message") { FileManager.default.fileExists(atPath: visits) }
+
+        kill(agent.process.processIdentifier, SIGILL)
+        agent.process.waitUntilExit()
+        try pool.start(server)
+
+        #expect(try agent.lines().contains { $0.hasPrefix("crash account=operator/") && $0.contains(" request=testAlerts ") })
+        try scene.eventually("the alert") { try run("alert ls -o json").output.contains("alert-agent-crashed") }
+    }
+}
