@@ -207,6 +207,8 @@ def test_an_interface_moves_to_another_network(tab, pool, flask):
     mac = shown(pool, "vm", flask)["interfaces"][0]["mac"]
     screen = tab()
     page = screen.open(f"vms/{flask}")
+    # The page connects to the display for its picture. That must be over before the machine stops.
+    expect(page.locator(".screen-picture img")).to_be_visible()
     page.get_by_role("button", name="Move interface 0").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("must be off")
