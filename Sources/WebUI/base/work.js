@@ -36,7 +36,8 @@ const MIGRATING = ["evacuate", "return", "shut-down-server", "reboot-pool", "bal
 
 /** @param {API.Task} task @param {API.Task} whole */
 const isPartOf = (task, whole) =>
-  task.kind === "migrate" && task.id >= whole.id && task.endedAt <= whole.endedAt && task.principal.startsWith("master ");
+  task.kind === "migrate" && task.principal.startsWith("master ") && task.id >= whole.id
+  && (!whole.endedAt || task.endedAt <= whole.endedAt);
 
 /** The failures that nobody has dismissed or repeated with success, the newest first. Repeated failures of the same work count once. */
 export const failedTasks = () =>
@@ -49,7 +50,8 @@ export const failedTasks = () =>
     }
     const failed = [...newest.values()].filter((task) => task.status === "failed");
     if (!failed.length) return failed;
-    const wholes = [...now.tasks.values()].filter((task) => task.status === "failed" && MIGRATING.includes(task.kind));
+    // A whole that still runs reports the failures of its parts at its end.
+    const wholes = [...now.tasks.values()].filter((task) => (task.status === "failed" || !task.endedAt) && MIGRATING.includes(task.kind));
     const dismissed = new Set(readDismissed());
     return failed.filter((task) => !dismissed.has(task.id) && !wholes.some((whole) => isPartOf(task, whole))).sort((a, b) => b.id - a.id);
   });

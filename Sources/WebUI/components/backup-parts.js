@@ -254,7 +254,7 @@ export function BackupList({ view, vm }) {
                 <td>${backup.plan ?? "by hand"}</td>
                 ${hasTargets && html`<td>${backup.target}</td>`}
                 <td class="number">${sizeOfBytes(backup.disks.reduce((sum, disk) => sum + disk.bytes, 0))}</td>
-                <td>${canAct && html`<${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} />`}</td>
+                <td><${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} isHidden=${!canAct} /></td>
               </tr>
             `)}
           </tbody>

@@ -258,21 +258,21 @@ export const Check = ({ label, help, value, ...rest }) => html`
 `;
 
 /**
- * A button that opens a list of further actions.
- * @param {{ label: string, icon?: string, items: MenuItem[], children?: Drawing }} props
+ * A button that opens a list of further actions. A list that was hidden, for example during an election, comes back open.
+ * @param {{ label: string, icon?: string, items: MenuItem[], isHidden?: boolean, children?: Drawing }} props
  */
-export function Menu({ label, icon = "more", items, children }) {
+export function Menu({ label, icon = "more", items, isHidden, children }) {
   const [isOpen, setIsOpen] = useState(false);
   /** @type {Ref<HTMLElement>} */
   const menu = useRef();
   useEffect(() => {
-    if (!isOpen) return undefined;
+    if (!isOpen || isHidden) return undefined;
     focusIn(menu.current, "[role=menuitem]");
     menu.current.querySelector("[role=menu]")?.scrollIntoView({ block: "nearest" });
     const close = (/** @type {On<MouseEvent>} */ event) => !menu.current?.contains(event.target) && setIsOpen(false);
     document.addEventListener("mousedown", close);
     return () => document.removeEventListener("mousedown", close);
-  }, [isOpen]);
+  }, [isOpen, isHidden]);
   const move = (/** @type {KeyboardEvent} */ event) => {
     const entries = [...menu.current.querySelectorAll("[role=menuitem]")];
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -287,7 +287,7 @@ export function Menu({ label, icon = "more", items, children }) {
     /** @type {HTMLElement} */ (entries[(entries.indexOf(document.activeElement) + step + entries.length) % entries.length]).focus();
   };
   const shown = items.filter(Boolean);
-  if (!shown.length) return null;
+  if (isHidden || !shown.length) return null;
   return html`
     <div class="menu" ref=${menu} onKeyDown=${move}>
       ${children ? html`

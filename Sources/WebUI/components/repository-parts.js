@@ -225,8 +225,8 @@ const OvercommitDialog = ({ repository, onClose }) => html`
   <//>
 `;
 
-/** @param {{ repository: API.Repository }} props */
-export function RepositoryMenu({ repository }) {
+/** @param {{ repository: API.Repository, isHidden: boolean }} props */
+export function RepositoryMenu({ repository, isHidden }) {
   const [shown, setShown] = useState(/** @type {[Function]} */ (null));
   const session = useSession();
   const remove = () => request("DELETE", `/repositories/${part(repository.name)}`);
@@ -240,7 +240,7 @@ export function RepositoryMenu({ repository }) {
     menuItem("remove-repository", () => attempt("remove-repository", [repository.name], remove)),
   ];
   return html`
-    <${Menu} label=${`Actions for ${repository.name}`} items=${items} />
+    <${Menu} label=${`Actions for ${repository.name}`} items=${items} isHidden=${isHidden} />
     ${shown && html`
       <${shown[0]} repository=${repository} onClose=${() => setShown(null)} />
     `}

@@ -137,7 +137,7 @@ export function Plans({ view, isAdministrator, canAct }) {
               ${plan.due > 0 && html`<span>${count(plan.due, "backup")} to go in this run</span>`}
               ${plan.nextRunAt && html`<span>Next run: <${Time} at=${plan.nextRunAt} /></span>`}
             </div>
-            ${canAct && html`<${Menu} label=${`Actions for ${plan.name}`} items=${menu(plan)} />`}
+            <${Menu} label=${`Actions for ${plan.name}`} items=${menu(plan)} isHidden=${!canAct} />
           </li>
         `)}
       </ul>

@@ -250,7 +250,7 @@ export function Targets({ view, canAct }) {
               ${target.fault && html`<span>${withRemedy(target.fault.cause, target.fault.remedy)}</span>`}
             </div>
             ${target.fault && html`<${Status} status=${BACKUP_LOOKS.failed} />`}
-            ${canAct && html`<${Menu} label=${`Actions for ${target.name}`} items=${menu(target)} />`}
+            <${Menu} label=${`Actions for ${target.name}`} items=${menu(target)} isHidden=${!canAct} />
           </li>
         `)}
       </ul>

@@ -142,7 +142,7 @@ export function Snapshots({ machine, view, canAct }) {
                 <span>${summary(snapshot)}</span>
                 ${snapshot.description && html`<span>${snapshot.description}</span>`}
               </div>
-              ${canAct && !snapshot.task && html`<${Menu} label=${`Actions for ${snapshot.name}`} items=${actions(snapshot)} />`}
+              ${!snapshot.task && html`<${Menu} label=${`Actions for ${snapshot.name}`} items=${actions(snapshot)} isHidden=${!canAct} />`}
             </li>
           `)}
         </ul>

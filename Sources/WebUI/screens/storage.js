@@ -267,7 +267,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
                   <${Used} volume=${volume} />
                 </td>
                 <td>${volume.repository}</td>
-                <td>${canAct && html`<${Menu} label=${`Actions for ${volume.name}`} items=${menu(volume)} />`}</td>
+                <td><${Menu} label=${`Actions for ${volume.name}`} items=${menu(volume)} isHidden=${!canAct} /></td>
               </tr>
             `)}
           </tbody>
@@ -434,7 +434,7 @@ function Repositories({ view, canApprove }) {
                   <span>${percent(used)}</span>
                   <small>${size(repository.freeMiB)} of ${size(repository.capacityMiB)} free</small>
                 </span>
-                ${canApprove && html`<${RepositoryMenu} repository=${repository} />`}
+                <${RepositoryMenu} repository=${repository} isHidden=${!canApprove} />
               </li>
             `;
           })}

@@ -23,6 +23,26 @@ def test_no_master(tab, pool, halted):
     screen.check(isProvoked=True)
 
 
+def test_an_election_closes_no_menu_and_no_dialog(tab, pool, halted):
+    screen = tab()
+    page = screen.open("storage?tab=repositories")
+
+    def elect():
+        halted("bravo", "charlie")
+        expect(page.get_by_text("The pool has no master")).to_be_visible(timeout=30000)
+        pool.signal(signal.SIGCONT, "bravo", "charlie")
+        expect(page.get_by_text("The pool has no master")).to_be_hidden(timeout=30000)
+
+    page.get_by_role("button", name="Actions for main").click()
+    elect()
+    page.get_by_role("menuitem", name="Overcommit limit").click()
+    limit = page.get_by_role("dialog").get_by_label("Sizes of all disks")
+    limit.fill("275")
+    elect()
+    expect(limit).to_have_value("275")
+    screen.check(isProvoked=True)
+
+
 def test_connection_lost(tab, pool):
     screen = tab()
     page = screen.open("vms")

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from conftest import PASSWORD, Screen, eventually
 from test_groups import log_in_by_hand
 from test_screens import findings
+from test_work import open_drawer
 
 IS_CUT_OFF = "(card) => [card, ...card.querySelectorAll('p, h3')].some((part) => part.scrollWidth > part.clientWidth + 1)"
 
@@ -95,6 +96,33 @@ def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool,
     finally:
         pool.run("server", "maintenance", "off", server, "--return", isChecked=False)
     screen.check()
+
+
+def test_a_running_maintenance_does_not_list_each_failed_migration(tab, pool, start_on):
+    server = other_server(pool)
+    for name in ("early", "late"):
+        start_on(server, name)
+    before = max(task["id"] for task in shown(pool, "task", "ls")["tasks"])
+
+    def tasks(kind):
+        return [task for task in shown(pool, "task", "ls")["tasks"] if task["id"] > before and task["kind"] == kind]
+
+    pool.control(server, {"inject": {"_0": "send", "_1": {"fails": {"cause": "no route"}}}})
+    for _ in range(20):
+        pool.control(server, {"inject": {"_0": "send", "_1": {"hangs": {}}}})
+    try:
+        pool.run("server", "maintenance", "on", server, "--evacuate", "--no-wait")
+        failed = eventually(lambda: [task for task in tasks("migrate") if task["status"] == "failed"])
+        screen = tab()
+        drawer = open_drawer(screen.open())
+        expect(drawer.get_by_label("Running", exact=True)).to_contain_text(server)
+        assert not drawer.get_by_label("Failed", exact=True).get_by_text(f"Migrate {failed[0]['target']}", exact=True).count()
+        screen.check()
+    finally:
+        pool.control(server, {"release": {}})
+        eventually(lambda: all("endedAt" in task for task in tasks("evacuate")), 60)
+        pool.run("server", "maintenance", "on", server, "--evacuate")
+        pool.run("server", "maintenance", "off", server, "--return")
 
 
 def test_a_user_lands_on_his_machines_and_his_quota(browser, pool):
