@@ -178,6 +178,23 @@ struct AuditTests {
                 == "unconfirmed-change account=operator/admin address=10.0.0.7 request=stopMachine path=/v1/vms/web01/stop")
     }
 
+    @Test("a flood from many addresses hides neither an account nor the guess of its password")
+    func survivesFlood() async throws {
+        var scene = try await scene()
+        for number in 0...APILimits.auditSources {
+            scene.address = "10.1.\(number / 200).\(number % 200)"
+            _ = try await scene.send("GET", "/v1/pool", as: "eve")
+        }
+        let before = audit.lines.count
+        scene.address = "10.2.0.1"
+
+        _ = try await scene.send("POST", "/v1/vms/nothing/start")
+        _ = try await scene.send("POST", "/v1/sessions", #"{"name": "ulla", "password": "wrong horse battery"}"#, as: nil)
+
+        let beginnings = audit.lines[before...].map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
+        #expect(beginnings == ["refused account=operator/admin", "refused-login claimed=operator/ulla"])
+    }
+
     @Test("many refusals of one account are counted")
     func countsRefusals() async throws {
         let scene = try await scene()

@@ -19,9 +19,10 @@ extension AuditLog {
         let read = await pool.read(.stale, seenBy: .everything) { state, _ in
             let event = state.events(after: index.previous, most: 1)?.first
             let originals = command.newVolumes.compactMap { Self.original(of: $0, state) }
-            return (event: event?.index == index ? event : nil, name: state.name(of: principal), originals: originals)
+            let disks = command.machineDisks.compactMap { state.volume(atPathOnServers: $0.path)?.name.text }
+            return (event: event?.index == index ? event : nil, name: state.name(of: principal), originals: originals, disks: disks)
         }
-        var found: (event: PoolEvent?, name: String, originals: [String]) = (nil, principal.name, [])
+        var found: (event: PoolEvent?, name: String, originals: [String], disks: [String]) = (nil, principal.name, [], [])
         if case .value(let value, _) = read { found = value }
         record(
             "change",
@@ -30,8 +31,9 @@ extension AuditLog {
                 "object": found.event.map { "\($0.objectKind)/\($0.object)" }, "event": found.event?.kind,
                 "path": found.event == nil ? request.path : nil, "index": "\(index)",
                 "reason": found.event?.reason ?? request.headers[APIRequest.reasonHeader],
+                "key": request.headers[APIRequest.idempotencyKey],
                 "copy-of": found.originals.joined(separator: ":"),
-            ], and: request.backup.map(Self.fields) ?? [:])
+            ], and: found.disks.map { ["disk": $0] } + [request.backup.map(Self.fields) ?? [:]])
     }
 
     /// The name of the volume whose data a new one gets.
@@ -53,13 +55,24 @@ extension AuditLog {
         ]
     }
 
-    /// Records an accepted request that may have an effect, but has written nothing to the pool's log. It sends a test message or a
-    /// part of a file, for example.
+    /// Records an accepted request that may have an effect, but has written nothing to the pool's log. It sends a test message, for
+    /// example.
     func recordUnlessWritten(_ routed: RoutedRequest, by principal: Principal) {
         let (operation, request) = (routed.route.declaration, routed.request)
         guard operation.method != "GET", operation.kind != .read, !request.commits.hasCommit else { return }
-        guard operation.request != FileBytes.self || admits(.uploader(principal)) else { return }
+        guard operation.request != FileBytes.self else { return }
         record("accepted", ["account": principal.word, "address": request.host, "request": request.operation, "path": request.path])
+    }
+
+    /// Records a part of an upload before its first byte. The bytes stay also if the request breaks off.
+    func recordPart(of volume: VolumeName, in task: TaskID, from offset: Int64, by principal: Principal, _ request: APIRequest) {
+        guard admits(.uploader(principal, task)) else { return }
+        record(
+            "accepted",
+            [
+                "account": principal.word, "address": request.host, "request": request.operation, "object": "volume/\(volume)",
+                "from": "\(offset)",
+            ])
     }
 
     /// The line that names a request if the agent crashes before its answer.
@@ -130,7 +143,7 @@ extension AuditLog {
     /// - Parameter account: nil if no account has the name of the request. The name is not recorded then, because it may be a password that
     ///   was typed in the wrong place.
     func recordRefusedLogin(_ request: APIRequest, to account: Account?) {
-        guard admits(.stranger(request.address)) else { return }
+        guard admits(.stranger(request.address), otherwise: account.map { .claimed($0.name) } ?? .others) else { return }
         record(
             "refused-login",
             ["claimed": account.map { "operator/\($0.name)" }, "address": request.host, "request": request.operation])
@@ -138,6 +151,16 @@ extension AuditLog {
 }
 
 extension PoolCommand {
+    /// The disks that a machine has after this command, if the command can give it one.
+    fileprivate var machineDisks: [MachineDisk] {
+        switch self {
+        case .createMachine(let definition): definition.requirements.disks
+        case .machine(_, .changeDevice(let change)) where [.attachDisk, .insertMedium].contains(change.operation.kind): change.disks
+        case .machine(_, .change(let change)): change.configuration?.requirements.disks ?? []
+        default: []
+        }
+    }
+
     /// Whether this is a change of a tag. Programs make very many.
     var writesTag: Bool {
         switch self {

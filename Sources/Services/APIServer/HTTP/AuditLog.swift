@@ -15,13 +15,15 @@ package final class AuditLog: Sendable {
     enum Source: Hashable, Sendable {
         /// An account that writes tags.
         case tagWriter(Principal)
-        /// An account that sends the parts of files.
-        case uploader(Principal)
+        /// An account that sends the parts of one file.
+        case uploader(Principal, TaskID)
         /// An account whose requests are refused.
         case refused(Principal)
         /// An address that sends wrong credentials.
         case stranger(ClientAddress)
-        /// All further sources.
+        /// An account whose password is guessed from one of the further addresses.
+        case claimed(String)
+        /// All further addresses.
         case others
     }
 
@@ -32,19 +34,23 @@ package final class AuditLog: Sendable {
     package init(_ log: Logger?) { self.log = log ?? Logger(label: "ovm.audit") { _ in SwiftLogNoOpLogHandler() } }
 
     /// Counts a record of a source that can have very many. Returns false if the record is left out.
-    func admits(_ source: Source) -> Bool {
+    ///
+    /// Only the number of strangers has a limit here. So no flood of them can hide what an account does.
+    /// - Parameter crowd: the source that counts for a stranger beyond that limit.
+    func admits(_ source: Source, otherwise crowd: Source = .others) -> Bool {
         counts.withLockedValue { counts in
-            let isKnown = counts[source] != nil || counts.count < APILimits.auditSources
-            counts[isKnown ? source : .others, default: 0] += 1
-            return isKnown && counts[source, default: 0] <= APILimits.auditLines
+            var counted = source
+            if case .stranger = source, counts[source] == nil, counts.count >= APILimits.auditSources { counted = crowd }
+            counts[counted, default: 0] += 1
+            return counted != .others && counts[counted, default: 0] <= APILimits.auditLines
         }
     }
 
     typealias Fields = KeyValuePairs<String, String?>
 
     /// Writes a line with these fields.
-    func record(_ what: String, _ fields: Fields, and more: Fields = [:]) {
-        log.info("\(what)\(Self.text(of: fields))\(Self.text(of: more))")
+    func record(_ what: String, _ fields: Fields, and more: [Fields] = []) {
+        log.info("\(what)\(([fields] + more).map(Self.text).joined())")
     }
 
     /// Returns each field with a space before it. Fields without a value are left out.
@@ -66,9 +72,10 @@ package final class AuditLog: Sendable {
         let lines = counted.map { source, count -> (what: String, field: String, value: String?, count: Int) in
             switch source {
             case .tagWriter(let writer): ("tag-changes-left-out", "account", writer.word, count - APILimits.auditLines)
-            case .uploader(let sender): ("upload-parts-left-out", "account", sender.word, count - APILimits.auditLines)
+            case .uploader(let sender, _): ("upload-parts-left-out", "account", sender.word, count - APILimits.auditLines)
             case .refused(let caller): ("refusals-left-out", "account", caller.word, count - APILimits.auditLines)
             case .stranger(let address): ("refused-credentials-left-out", "address", address.description, count - APILimits.auditLines)
+            case .claimed(let name): ("refused-logins-left-out", "claimed", "operator/\(name)", count - APILimits.auditLines)
             case .others: ("others-left-out", "address", nil, count)
             }
         }

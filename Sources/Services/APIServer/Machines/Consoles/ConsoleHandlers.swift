@@ -86,8 +86,10 @@ struct ConsoleHandlers: Handlers {
         }
         do throws(APIRefusal) {
             if hasMaster {
+                // A repeated request opens the console again, so it needs an event of its own.
                 _ = try await writes.write(
-                    .openConsole(wanted.machine, epoch: wanted.epoch, wanted.kind), principal: caller.principal, for: request, body: [])
+                    .openConsole(wanted.machine, epoch: wanted.epoch, wanted.kind), principal: caller.principal,
+                    for: request.with(idempotencyKey: nil), body: [])
             } else {
                 try api.audit.recordMasterlessConsole(of: wanted.name, by: caller.principal, request)
             }
