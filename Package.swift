@@ -138,7 +138,7 @@ let adapters: [Target] = [
         ]),
     module("HostNetworks", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
     module("SeedImages", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
-    module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
+    module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics", "CLinuxFiles"]),
     module("PrometheusMetrics", layer: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
     module("UsageRecords", layer: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
     module(
@@ -328,7 +328,8 @@ let testTargets: [Target] = [
     tests(of: "UsageRecords", alsoImport: ["AgentCore", "AgentPorts", "PoolModel"]),
     tests(of: "SystemBasics"),
     tests(of: "WebPages"),
-    tests(of: "VolumeStorage", alsoImport: ["AgentPorts", "DiskImages", "PoolModel", "OpenSSLTransport", "SystemBasics"]),
+    tests(
+        of: "VolumeStorage", alsoImport: ["AgentPorts", "DiskImages", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "SystemBasics"]),
     tests(of: "BackupStore", alsoImport: ["AgentPorts", "PoolModel", "SystemBasics"], exclude: ["Repository"]),
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(

@@ -37,7 +37,7 @@ case $purpose in
   # For `make test-all SUITES=cloud-init`.
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
-  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl libfaketime gcc libc6-dev) ;;
+  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl openssh-client libfaketime gcc libc6-dev) ;;
   # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
   debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;
   # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts

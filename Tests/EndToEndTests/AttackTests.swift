@@ -52,13 +52,13 @@ struct AttackTests {
         try #require((outcome.output + outcome.errors).firstMatch(of: /--confirm ([0-9a-f]{20})/), "\(outcome)").1
     }
 
-    @Test("a machine does not start with a link in the place of its volume")
-    func followsNoLink() throws {
+    @Test("a machine does not start with a link in the place of its volume", arguments: [false, true])
+    func followsNoLink(toDevice: Bool) throws {
         let disk = "\(storage)/disks/web-disk1.img"
         try ovm("vm create web --memory 64M --disk 8M")
         try Data(count: 8 << 20).write(to: URL(filePath: "\(scene.folder)/secret"))
         try FileManager.default.moveItem(atPath: disk, toPath: "\(scene.folder)/kept")
-        try FileManager.default.createSymbolicLink(atPath: disk, withDestinationPath: "\(scene.folder)/secret")
+        try FileManager.default.createSymbolicLink(atPath: disk, withDestinationPath: toDevice ? "/dev/null" : "\(scene.folder)/secret")
 
         #expect(try run("vm start web").status == 1)
 
@@ -96,6 +96,103 @@ struct AttackTests {
         #expect(try ovm("vm show web --config").contains("/bin/sh"))
     }
 
+    /// Writes the description of a machine into the repository, as the holder of the storage can.
+    private func plant(_ name: String, _ lines: String) throws {
+        let uuid = "11111111-1111-4111-8111-111111111111"
+        let text = "# ovm name: \(name)\n# ovm uuid: \(uuid)\n\nname = 'x'\nmemory = 64\n\(lines)\n"
+        try text.write(toFile: "\(storage)/.ovm/machine-\(uuid).cfg", atomically: true, encoding: .utf8)
+    }
+
+    /// Makes a file with the note of a volume.
+    private func plantVolume(_ file: String, kind: String) throws {
+        let note = try String(contentsOfFile: "\(storage)/templates/.linux-template1.img.json", encoding: .utf8)
+            .replacing("template-disk", with: kind).replacing("linux-template1", with: "planted")
+        try Data(count: 1 << 20).write(to: URL(filePath: "\(storage)/disks/\(file)"))
+        try note.write(toFile: "\(storage)/disks/.\(file).json", atomically: true, encoding: .utf8)
+    }
+
+    @Test("neither many settings nor a long value hide a setting from the list, or from its code")
+    func listsEverything() throws {
+        let padding = (1...30).map { "note\($0) = 'x'\n" }.joined()
+        try plant("padded", padding + "type = 'hvm'\ndevice_model_override = '\(String(repeating: "/", count: 5_000))bin/sh'")
+        #expect(try run("storage adopt main").output.contains("/bin/sh"))
+
+        let shared = "disk = [\("abcdefgh".map { "'/srv/\($0),raw,xvd\($0),w!'" }.joined(separator: ", "))]\ntype = 'pv'\n"
+        try plant("cluster", shared)
+        let code = try Self.code(in: try run("storage adopt main"))
+        try plant("cluster", shared + "bootloader = 'pygrub'")
+
+        #expect(try run("storage adopt main --confirm \(code)").status == 1 && ovm("vm ls -o name").isEmpty)
+    }
+
+    @Test("a machine does not get the path of a file that its adoption has refused")
+    func adoptsNoLoosePath() throws {
+        try plantVolume("loose.img", kind: "export")
+        try plant("loose", "type = 'hvm'\ndisk = ['\(storage)/disks/loose.img,raw,xvda,w']")
+
+        #expect(try run("storage adopt main").status == 1 && ovm("vm ls -o name").isEmpty)
+    }
+
+    @Test("a backup follows no link out of a repository")
+    func backsUpNoLink() throws {
+        try addTarget()
+        let text = "name = 'web'\nmemory = 64\ntype = 'hvm'\ndisk = ['\(storage)/disks/own.img,raw,xvda,w']\n"
+        try text.write(toFile: "\(scene.folder)/web.cfg", atomically: true, encoding: .utf8)
+        try ovm("vm create -f \(scene.folder)/web.cfg")
+        try Data(count: 1 << 20).write(to: URL(filePath: "\(scene.folder)/secret"))
+        try FileManager.default.createSymbolicLink(atPath: "\(storage)/disks/own.img", withDestinationPath: "\(scene.folder)/secret")
+
+        #expect(try run("backup run web").status == 1)
+    }
+
+    @Test("a planted template takes no file of another repository, and the agent's data is no repository")
+    func takesNoForeignFile() throws {
+        let other = "\(scene.folder)/other"
+        try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
+        try Data(count: 1 << 20).write(to: URL(filePath: "\(other)/secret"))
+        try ovm("storage add \(other)")
+        // The description of this volume names its template. The pool leaves both on the storage.
+        try ovm("vm create web --memory 64M --disk 8M --repository main")
+        try ovm("template create web --name bait --repository main")
+        var saved: [String: String] = [:]
+        try scene.eventually("the descriptions") {
+            for name in try FileManager.default.subpathsOfDirectory(atPath: storage) where !name.hasSuffix(".img") {
+                guard let data = FileManager.default.contents(atPath: "\(storage)/\(name)"), data.count < 65_536 else { continue }
+                if String(decoding: data, as: UTF8.self).contains("bait") { saved[name] = String(decoding: data, as: UTF8.self) }
+            }
+            return [".ovm/template-", ".ovm/volume-"].allSatisfy { prefix in saved.keys.contains { $0.hasPrefix(prefix) } }
+        }
+        try ovm("template rm bait")
+        try scene.eventually("their removal") { !saved.keys.contains { FileManager.default.fileExists(atPath: "\(storage)/\($0)") } }
+        let disk = "\(storage)/templates/bait-template1.img"
+        try Data(count: 8 << 20).write(to: URL(filePath: disk))
+        for (name, text) in saved {
+            try text.replacing(disk, with: "\(other)/secret").write(toFile: "\(storage)/\(name)", atomically: true, encoding: .utf8)
+        }
+
+        let adoption = try run("storage adopt main")
+
+        #expect(adoption.status == 1 && adoption.output.contains("\(other)/secret"), "\(adoption)")
+        #expect(try !ovm("template ls -o name").contains("bait"))
+        #expect(try run("storage add \(pool.directory(server))").status == 1)
+    }
+
+    @Test("a rollback brings back no path of a deleted disk, so its repository stays")
+    func rollsBackToNoLoosePath() throws {
+        let other = "\(scene.folder)/other"
+        try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
+        let lines = [
+            "storage add \(other)", "vm create web --memory 64M --disk 8M --repository main", "disk create x --size 1M --repository other",
+            "vm disk attach web x,raw,xvdb,r", "snapshot create web first", "vm disk detach web xvdb", "disk rm x",
+        ]
+        for line in lines { try ovm(line) }
+
+        #expect(try run("storage rm other").status == 1)
+
+        try ovm("snapshot rollback web first")
+        #expect(try !ovm("vm show web --config").contains(other))
+    }
+
     @Test("a backup with a boot loader comes back only after a confirmation, and the audit log says whose data it has")
     func reviewsBackup() throws {
         let agent = try watchAgent()
@@ -122,6 +219,36 @@ struct AttackTests {
         for request in ["restoreBackup", "deleteBackup"] {
             #expect(changes.contains { $0.contains("request=\(request) ") && $0.contains(" backup-of=vm/web") }, "\(changes)")
         }
+    }
+
+    @Test("the code for a setting of a disk fits the next restore test")
+    func confirmsTest() throws {
+        try addTarget()
+        try ovm("disk create data --size 8M")
+        let text = "name = 'web'\nmemory = 64\ntype = 'hvm'\ndisk = ['backendtype=qdisk,vdev=xvda,target=\(storage)/disks/data.img']\n"
+        try text.write(toFile: "\(scene.folder)/web.cfg", atomically: true, encoding: .utf8)
+        try ovm("vm create -f \(scene.folder)/web.cfg")
+        try ovm("backup run web")
+        try ovm("vm disk detach web xvda")
+
+        let code = try Self.code(in: try run("backup test web --timeout 5s"))
+
+        try ovm("backup test web --timeout 5s --no-wait --confirm \(code)")
+    }
+
+    @Test("the audit log names the volume that an upload fills, and the one that a machine gets")
+    func namesVolumes() throws {
+        let agent = try watchAgent()
+        try Data(count: 1 << 20).write(to: URL(filePath: "\(scene.folder)/cd.iso"))
+
+        for line in ["iso upload \(scene.folder)/cd.iso --format raw", "vm create web --memory 64M", "disk create ledger --size 1M"] {
+            try ovm(line)
+        }
+        try ovm("vm disk attach web ledger")
+
+        let lines = try agent.lines()
+        #expect(lines.contains { $0.contains(" request=receiveUpload object=volume/cd from=0") }, "\(lines)")
+        #expect(lines.contains { $0.contains(" request=attachDisk ") && $0.contains(" disk=ledger") }, "\(lines)")
     }
 
     @Test("after a crash, the journal names the request that was in work, and the pool has an alert")

@@ -154,6 +154,31 @@ struct RestoreTests {
         try ovm("vm start --all")
     }
 
+    @Test("an administrator and a boot loader come back only after a confirmation, and then their machines and rules are complete")
+    func restoresPoolInTwoRuns() throws {
+        let (lost, old) = try pool()
+        let file = "\(scene.folder)/db.cfg"
+        try "name = 'db'\nmemory = 64\nbootloader = 'pygrub'\n".write(toFile: file, atomically: true, encoding: .utf8)
+        try account("anna", "--role administrator", in: lost)("vm create web --memory 64M")
+        let lines = [
+            "vm create mail --memory 64M", "vm create -f \(file)", "rule add apart --anti-affinity --soft --vm web,mail,db",
+            "vm tag set web env=prod", "vm tag set mail env=prod", "vm tag set db env=prod",
+            "backup plan add nightly --tag env=prod --to vault", "backup plan run nightly",
+        ]
+        for line in lines { try old(line) }
+        for server in lost.file.servers { try lost.cutPower(server.name) }
+        let (found, ovm) = try pool()
+        defer { withExtendedLifetime(found) {} }
+
+        let first = try ovm.run("pool restore --from vault")
+        #expect(try first.status == 1 && ovm.names("vm ls") == ["mail", "web"] && !ovm.names("account ls").contains("anna"), "\(first)")
+        let codes = Set((first.output + first.errors).matches(of: /--confirm [0-9a-f]{20}/).map(\.output))
+        try ovm("pool restore --from vault \(codes.joined(separator: " "))")
+
+        #expect(try ovm.object("vm show web")["owner"] as? String == "anna")
+        #expect(try ovm.object("rule show apart")["machines"] as? [String] == ["db", "mail", "web"])
+    }
+
     @Test("a user restores a copy, one disk, the machine itself, and the deleted machine; nobody else can")
     func restoresMachine() throws {
         let (pool, admin) = try pool()

@@ -144,9 +144,9 @@ struct StorageOwnershipTests {
             #expect(try ovm("storage add \(own)").status == 1)
             try output("storage add \(own) --take-over")
             try scene.eventually("the repository") { try ovm("storage adopt own --dry-run").status == 0 }
-            // The machines of the demonstration have settings that need a confirmation, so they are left out.
-            let adoption = try ovm("storage adopt own")
-            #expect(adoption.status == 1 && adoption.output.contains("--confirm"), "\(adoption)")
+            // The machines of the demonstration have settings that need a confirmation.
+            let confirmations = try output("storage adopt own --dry-run").matches(of: /--confirm [0-9a-f]{20}/).map(\.output)
+            try output("storage adopt own \(confirmations.joined(separator: " "))")
 
             #expect(try output("vm show erp --config") == before)
             #expect(try names("disk ls --all --repository own") == ["erp-disk1", "spare", "gold-template1"])

@@ -19,15 +19,18 @@ final class TemporaryFolder: Sendable {
 }
 
 /// Pretends to convert disk images.
-final class PretendedImages: ImageWork {
+struct PretendedImages: ImageWork {
     /// Called with the path at which the converted disk must appear.
     let converting: @Sendable (String) async throws(VolumeError) -> Void
+    /// Called with the name of each package.
+    var inspecting: @Sendable (String) async -> Void = { _ in }
 
     init(converting: @escaping @Sendable (String) async throws(VolumeError) -> Void = { write("raw", to: $0) }) {
         self.converting = converting
     }
 
     func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents {
+        await inspecting(name)
         guard read(path) != "hostile" else { throw VolumeError(.other, "The image is hostile. Use another one.") }
         return PackageContents(members: [PackageMember(name: name, format: .raw, length: 1, size: Mebibytes(1))])
     }

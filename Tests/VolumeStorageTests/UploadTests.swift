@@ -2,6 +2,7 @@ import AgentPorts
 import Foundation
 import OpenSSLTransport
 import PoolModel
+import Synchronization
 import Testing
 
 @testable import VolumeStorage
@@ -154,6 +155,35 @@ struct UploadTests {
 
         #expect(result.cause?.contains("no data arrived for 0 s") == true)
         #expect(scene.names("iso") == [])
+    }
+
+    @Test("a package that keeps its inspection busy holds up only the packages of its own tenant")
+    func sharesInspections() async throws {
+        let begun = Mutex<[String]>([])
+        let (release, releasing) = AsyncStream.makeStream(of: Never.self)
+        var images = PretendedImages()
+        images.inspecting = { name in
+            begun.withLock { $0.append(name) }
+            if name == "1.ova" { for await _ in release {} }
+        }
+        let scene = try await Scene(images)
+        func upload(_ job: UInt64, group: UInt64) async throws -> Task<StorageOperationResult, Never> {
+            let place = scene.volume("iso/\(job).ova", number: job)
+            let operation = StorageOperation.receive(place, kind: .package, bytes: 1, nil, tenant: .group(GroupID(group)))
+            let task = Task { await scene.perform(operation, attempt(job)) }
+            while await scene.storage.received(for: TaskID(job)) == nil { await Task.yield() }
+            _ = try await scene.storage.receive([1], at: 0, for: TaskID(job))
+            return task
+        }
+        let busy = try await upload(1, group: 1)
+        while begun.withLock(\.isEmpty) { await Task.yield() }
+
+        let waiting = try await upload(2, group: 1)
+        #expect(try await upload(3, group: 2).value.cause == nil)
+
+        #expect(begun.withLock { $0 } == ["1.ova", "3.ova"])
+        releasing.finish()
+        #expect(await [busy.value.cause, waiting.value.cause] == [nil, nil])
     }
 
     @Test("the report of a finished upload is made again, with the content of a package")

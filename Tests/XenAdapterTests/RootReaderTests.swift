@@ -32,6 +32,7 @@ struct RootReaderTests {
         )
 
         #expect(plan.disks.map(\.device) == ["xvda", "xvdb"] && plan.disks.map(\.backend) == [.phy, .phy])
+        #expect(plan.warnings.count { $0.key == "disk" } == 1)
     }
 
     @Test("an hvm guest has its agent at the second serial port, which the restricted device model serves")

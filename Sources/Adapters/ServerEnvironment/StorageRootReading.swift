@@ -7,7 +7,7 @@ package enum StorageRootReading {
     package static let standard = ["/OVS", "/dev", "/srv"]
 
     /// File systems whose files may be visible to other servers.
-    private static let shared: Set<Substring> = [
+    static let shared: Set<Substring> = [
         "nfs", "nfs4", "ocfs2", "gfs2", "ceph", "cifs", "smb3", "gpfs", "lustre", "9p", "fuse.glusterfs", "fuse.ceph-fuse", "fuse.sshfs",
     ]
     /// File systems in memory, such as `/dev`. They have no space for images.

@@ -58,6 +58,8 @@ enum StorageStop: Error, Hashable, Sendable {
             .other("The agent cannot \(action): \(SystemText.error(code)). Try again when the server is less busy.")
         case EACCES, EPERM:
             .other("The agent cannot \(action): \(SystemText.error(code)). Check the permissions of the storage, then try again.")
+        case ELOOP:
+            .other("The agent cannot \(action), because it follows no link on shared storage. Use the path to which the link leads.")
         case EFBIG:
             .other("The agent cannot \(action): \(SystemText.error(code)). Use a repository whose file system allows larger files.")
         default:

@@ -8,6 +8,8 @@ extension VolumeStorage {
         let volume: VolumePlace
         let attempt: StorageAttempt
         let progress: @Sendable (Int) -> Void
+        /// Only an upload has one, because `StorageReconciler` limits the other operations.
+        var tenant: Tenant?
 
         var file: String { volume.file }
     }
@@ -76,8 +78,10 @@ extension VolumeStorage {
             return try await create(work(place), size)
         case .copy(let place, let original, let size):
             return try await copy(work(place), original, in: place.repository, size)
-        case .receive(let place, let kind, let bytes, let digest):
-            return try await receive(work(place), kind, bytes, digest)
+        case .receive(let place, let kind, let bytes, let digest, let tenant):
+            var upload = work(place)
+            upload.tenant = tenant
+            return try await receive(upload, kind, bytes, digest)
         case .download(let place, let kind, let url, let digest):
             return try await download(work(place), kind, url, digest)
         case .importDisk(let place, let package, let member):

@@ -14,6 +14,8 @@ package final class VolumeStorage: VolumePort {
 
     struct Memory {
         var uploads: [TaskID: Upload] = [:]
+        /// The tenants of whom a package is being inspected.
+        var inspected: Set<Tenant?> = []
         /// Whether the agent ends. Its uploads then keep their bytes for the next run.
         var isEnding = false
         /// The repositories that have not answered yet. A server that hangs must not collect threads.
@@ -202,6 +204,7 @@ package final class VolumeStorage: VolumePort {
                             "The storage of \(path) does not answer, so the pool cannot tell which disk that is. Check that storage.")
                     }
                     defer { self.memory.withLock { $0.resolving[path] = nil } }
+                    try HostFolders.protect(path, self.settings.sharedMounts)
                     targets[path] = try resolver.target(of: path)
                 }
                 return targets

@@ -28,6 +28,8 @@ package struct VolumeStorageSettings: Sendable {
     /// Nil if the hypervisor is simulated. Its guests have no devices.
     package var dmsetup: String?
     package var thinDelta = "/usr/sbin/thin_delta"
+    /// The agent's data directory. It has the server's keys, so it must not be in a repository.
+    package var dataFolder = "/var/lib/ovm"
     /// A folder of this server, for the stores of temporary snapshots and the stamps of thin volumes.
     package var captureFolder = "/var/lib/ovm/captures"
     /// The folder with the sockets of `qemu-ga`. Nil if the hypervisor is simulated.
@@ -41,6 +43,7 @@ package struct VolumeStorageSettings: Sendable {
     /// The folder of sysfs(5).
     package var system = "/sys"
     var mountTable = MountTable()
+    var sharedMounts = SharedMounts()
     /// The folder with the devices of volume groups.
     package var devices = "/dev"
 

@@ -88,6 +88,12 @@ static inline int ovm_is_on_xfs(int descriptor) {
     return syscall(SYS_fstatfs, descriptor, status) == 0 && status[0] == 0x58465342;
 }
 
+/* Switches off links, devices and setuid programs on a mount and on all mounts below it; mount_setattr(2), Linux 5.14. */
+static inline int ovm_protect_mounts(const char *point) {
+    uint64_t attributes[4] = {0x200006 /* MOUNT_ATTR_NOSYMFOLLOW | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID */};
+    return (int)syscall(SYS_mount_setattr, AT_FDCWD, point, 0x8000 /* AT_RECURSIVE */, attributes, sizeof attributes);
+}
+
 /* Reads up to `count` extents of a file from the byte `start`, and returns their number. With a count of 0 it counts all; FS_IOC_FIEMAP. */
 struct ovm_extent {
     int64_t start, place, length;

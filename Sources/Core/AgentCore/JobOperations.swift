@@ -33,7 +33,7 @@ struct JobOperations {
         case .prepare(let repository): state.repositories[repository].map { .prepare($0.place) }
         case .make(let volume, .savedState): memory.flatMap { from in place(of: volume).map { .keepMemory($0, from: from) } }
         case .restoreMemory(let volume): memory.flatMap { to in place(of: volume).map { .restoreMemory($0, to: to) } }
-        case .make(let volume, let origin): state.volumes[volume].flatMap { making(of: $0, from: origin) }
+        case .make(let volume, let origin): state.volumes[volume].flatMap { making(of: $0, from: origin, in: job.id) }
         case .resize(let volume, let size): place(of: volume).map { .resize($0, to: size) }
         case .delete(let volume): place(of: volume).map { .delete($0) }
         case .move(let step): DiskMoveOperations(state).operation(of: step, in: job.id)
@@ -79,7 +79,7 @@ struct JobOperations {
         return VolumeClone(place, of: from, size: max(size ?? original.size, original.size), isInUse: isInUse)
     }
 
-    private func making(of volume: Volume, from origin: VolumeOrigin) -> StorageOperation? {
+    private func making(of volume: Volume, from origin: VolumeOrigin, in job: TaskID) -> StorageOperation? {
         guard let place = place(of: volume.id) else { return nil }
         switch origin {
         case .empty(let size): return .create(place, size: size)
@@ -87,7 +87,8 @@ struct JobOperations {
             guard let original = self.volume(reference), let from = self.place(of: original.id) else { return nil }
             return .copy(place, from: from, size: max(size ?? original.size, original.size))
         case .savedState: return nil
-        case .upload(let bytes, let digest): return .receive(place, kind: volume.kind, bytes: bytes, digest)
+        case .upload(let bytes, let digest):
+            return .receive(place, kind: volume.kind, bytes: bytes, digest, tenant: state.tenant(ofJob: job))
         case .download(let url, let digest): return .download(place, kind: volume.kind, url: url, digest)
         case .imported(let reference, let name):
             guard let package = self.volume(reference), let from = self.place(of: package.id),

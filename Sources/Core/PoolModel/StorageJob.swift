@@ -126,8 +126,8 @@ package enum StorageOperation: Hashable, Sendable {
     case restore(VolumePlace, entry: String)
     /// Reads a disk or file of a backup.
     case fetch(VolumePlace, BackupSource, BackupAccess)
-    /// Waits until clients have sent all bytes.
-    case receive(VolumePlace, kind: VolumeKind, bytes: Int64, SHA256Digest?)
+    /// Waits until clients have sent all bytes. A server inspects one package of each tenant at a time. Managers have no tenant.
+    case receive(VolumePlace, kind: VolumeKind, bytes: Int64, SHA256Digest?, tenant: Tenant? = nil)
     case download(VolumePlace, kind: VolumeKind, url: String, SHA256Digest?)
     /// Converts one disk image of an uploaded package to a raw volume.
     case importDisk(VolumePlace, from: VolumePlace, member: PackageMember)

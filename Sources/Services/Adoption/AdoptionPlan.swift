@@ -55,8 +55,10 @@ package struct AdoptionPlan: Sendable {
     private let group: GroupReference?
     private let commands: OracleCommands
     private var networks = AdoptedNetworks()
-    /// The paths of the files that become volumes.
+    /// The paths of the files that the earlier steps have made volumes.
     private var volumePaths: Set<String> = []
+    /// The steps that are tried again after all others. Another object may bring the disk that they lack.
+    private var postponed: Set<Int> = []
 
     package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
         commands = OracleCommands(repository: repository.id, group: group, review: review)
@@ -111,11 +113,6 @@ package struct AdoptionPlan: Sendable {
         }
         let new = Set(steps[..<described].map { [$0.document.kind, $0.document.name] })
         steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
-        volumePaths = Set(survey.files.filter { $0.label != nil }.map { repository.place.path(of: $0.file) })
-        for case let wish? in steps.map(\.wish) {
-            if case .described = wish { continue }
-            do { volumePaths.formUnion(ReturnReview.pathsOfNewVolumes(in: try command(for: wish), state)) } catch { continue }
-        }
         explain(found.problems)
         for file in survey.unusable where OracleRepository.contains(file.path) {
             leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
@@ -205,10 +202,12 @@ package struct AdoptionPlan: Sendable {
         return AdoptionDocument(objects: steps.map(\.document), remaining: remaining, bridges: networks.documents)
     }
 
-    /// - Parameter task: the task that checks the files. Nil if the object has none.
-    package mutating func adopted(_ step: Int, by task: TaskID?) {
+    /// - Parameter task: the number of the command's entry. That task checks the files, if the object has any.
+    package mutating func adopted(_ step: Int, by command: PoolCommand, as task: TaskID, _ state: PoolView) {
         steps[step].document.status = AdoptionStatusWord.adopted.rawValue
-        steps[step].document.task = task?.number
+        volumePaths.formUnion(ReturnReview.paths(of: command.newVolumes, state))
+        if case .createMachine(let machine) = command, machine.volumes.isEmpty { return }
+        steps[step].document.task = task.number
     }
 
     package mutating func refused(_ step: Int, by refusal: APIRefusal) {
@@ -217,20 +216,30 @@ package struct AdoptionPlan: Sendable {
         steps[step].document.confirmation = refusal.confirmation
     }
 
-    /// Returns the command for a new object.
-    ///
-    /// - Throws: a refusal, also for settings that none of the codes confirms.
-    package func command(for wish: Request, confirmed: [String]?, _ state: PoolView) throws(APIRefusal) -> PoolCommand {
-        let command = try command(for: wish)
-        if let refusal = try ReturnReview(command, state, besides: volumePaths).refusal(unlessAmong: confirmed) { throw refusal }
-        return command
+    /// The order in which to ask for the commands. Each step comes twice.
+    package var order: [Int] { Array(steps.indices) + steps.indices }
+
+    /// Returns the command of a step. Nil if there is nothing to do now, or if the object is left out because no code confirms it.
+    package mutating func command(of step: Int, confirmed: [String]?, _ state: PoolView) -> PoolCommand? {
+        guard let wish = steps[step].wish, steps[step].document.status == AdoptionStatusWord.new.rawValue else { return nil }
+        do throws(APIRefusal) {
+            let command = try command(for: wish)
+            let source: RepositoryID? = if case .described = wish { repository.id } else { nil }
+            let review = try ReturnReview(command, state, commands.review, besides: volumePaths, describedIn: source)
+            guard let refusal = review.refusal(unlessAmong: confirmed) else { return command }
+            if !postponed.insert(step).inserted { refused(step, by: refusal) }
+        } catch {
+            refused(step, by: error)
+        }
+        return nil
     }
 
-    /// Leaves out the objects that `command(for:confirmed:_:)` would refuse. This is for a dry run.
+    /// Leaves out the objects that an adoption would leave out. This is for a dry run.
     package mutating func review(confirmed: [String]?, _ state: PoolView) {
-        for step in steps.indices {
-            guard let wish = steps[step].wish else { continue }
-            do throws(APIRefusal) { _ = try command(for: wish, confirmed: confirmed, state) } catch { refused(step, by: error) }
+        for step in order {
+            guard let command = command(of: step, confirmed: confirmed, state) else { continue }
+            volumePaths.formUnion(ReturnReview.paths(of: command.newVolumes, state))
+            steps[step].wish = nil
         }
     }
 

@@ -174,7 +174,7 @@ struct DiskGuard: Sendable {
     /// Returns a claim for each target, except for those of the plain paths of volumes.
     private func claims(of targets: [String: DiskTarget], in state: PoolState) async throws(VolumeError) -> [DiskClaim] {
         let targets = targets.filter { path, target in
-            guard state.volumes.at(path) != nil else { return true }
+            guard state.volumes.at(path) != nil else { return !target.parts.isEmpty }
             // LVM makes a link for each logical volume.
             return target.file != nil && (target.isLink || target.hasOtherNames)
         }

@@ -65,7 +65,8 @@ struct BackupWorker: Sendable {
         let isRunning = machine.placement != nil
         var request = CaptureRequest(
             disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
-        request.allowedDiskPaths = state.settings.allowedDiskPaths
+        let folders = state.repositories.values.map(\.place).filter { $0.kind == .folder }.map(\.location)
+        request.allowedDiskPaths = state.settings.allowedDiskPaths + folders.sorted()
         let capture = try await captures.capture(request)
         let subject = BackupSubject(
             kind: .machine, identifier: machine.uuid, name: machine.name.text,

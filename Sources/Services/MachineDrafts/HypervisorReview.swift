@@ -38,7 +38,14 @@ package struct HypervisorReview: Sendable {
         // The hypervisor's plan is costly, and equal domains have equal readers.
         if let former, new.settings.buildsSameDomain(as: former.settings) { return keys }
         let known = keys + (former.map(rootReaders) ?? [])
-        return keys + rootReaders(new).filter { !known.contains($0) }.prefix(8)
+        let readers = rootReaders(new).filter { !known.contains($0) }
+        return keys + readers.prefix(8) + (readers.count > 8 ? [.more(readers.count - 8)] : [])
+    }
+
+    /// Returns all settings that need an administrator. A command carries only the beginning of this list.
+    func allHostSettings(of configuration: DomainConfiguration) -> [HostSetting] {
+        let keys = configuration.settings.allHostSettings()
+        return keys + rootReaders(configuration).filter { !keys.contains($0) }
     }
 
     /// Returns the warnings for the server of the machine. Without a placement, it returns those for all servers on which the machine may

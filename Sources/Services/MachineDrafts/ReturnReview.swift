@@ -12,20 +12,29 @@ import VMConfigFile
 ///
 /// The confirmation is a digest of these settings. So it does not fit a text that was changed after he has read the list.
 package struct ReturnReview {
-    private static let shownBytes = 400
+    /// Nobody reads a longer list.
+    private static let mostSettings = 256
 
     private let state: PoolView
-    /// The paths of the volumes that come back with the object, or beside it.
+    private let review: HypervisorReview
+    /// The paths of the volumes that came back after the state was read.
     private let volumePaths: Set<String>
     private var name = ""
     /// `shown` has no password.
     private var settings: [(shown: String, exact: String)] = []
 
-    /// - Parameter expected: the paths of the volumes that other commands of the same work make.
-    package init(_ command: PoolCommand, _ state: PoolView, besides expected: Set<String> = []) throws(APIRefusal) {
+    /// - Parameters:
+    ///   - made: the paths of the volumes that earlier commands of the same work have made.
+    ///   - source: the repository whose description has named the files of the new volumes. A file outside it needs a confirmation.
+    package init(
+        _ command: PoolCommand, _ state: PoolView, _ review: HypervisorReview, besides made: Set<String> = [],
+        describedIn source: RepositoryID? = nil
+    ) throws(APIRefusal) {
         self.state = state
-        volumePaths = expected
-        try add(command, creating: Set(Self.pathsOfNewVolumes(in: command, state)))
+        self.review = review
+        volumePaths = made
+        let own = command.newVolumes.filter { volume in source.map { volume.repository == .numbered($0) } ?? true }
+        try add(command, creating: Set(Self.paths(of: own, state)))
     }
 
     /// The code that confirms the settings. Objects with the same settings have the same code. Nil if there is nothing to confirm.
@@ -38,11 +47,21 @@ package struct ReturnReview {
     /// Returns the refusal that lists the settings. Nil if there are none, or if one of the codes confirms them.
     package func refusal(unlessAmong confirmed: [String]?) -> APIRefusal? {
         guard let confirmation, confirmed?.contains(confirmation) != true else { return nil }
-        return APIRefusal(.conflict, .settingsUnconfirmed(name: name, settings: settings.map(\.shown), confirmation: confirmation))
+        let shown = settings.flatMap { Self.pieces(of: $0.shown) }
+        return APIRefusal(.conflict, .settingsUnconfirmed(name: name, settings: shown, confirmation: confirmation))
     }
 
-    package static func pathsOfNewVolumes(in command: PoolCommand, _ state: PoolView) -> [String] {
-        command.newVolumes.compactMap { volume in
+    /// A message cuts a long text, and the end of a setting can be its dangerous part.
+    private static func pieces(of text: String) -> [String] {
+        let bytes = Array(text.utf8)
+        let length = PoolLimits.causeBytes / 2
+        return stride(from: 0, to: bytes.count, by: length).map { start in
+            (start == 0 ? "" : "continued: ") + String(decoding: bytes[start...].prefix(length), as: UTF8.self)
+        }
+    }
+
+    package static func paths(of newVolumes: [VolumeDefinition], _ state: PoolView) -> [String] {
+        newVolumes.compactMap { volume in
             let repository: Repository? =
                 switch volume.repository {
                 case .named(let name): state.repository(named: name)
@@ -58,16 +77,16 @@ package struct ReturnReview {
         switch command {
         case .createMachine(let machine), .restore(.test(_, let machine, _)):
             name = machine.name.text
-            try add(machine.hostSettings, in: machine.configuration)
+            try add(machine.hostSettings, in: machine.configuration, creating: created)
             add(machine.requirements.disks, creating: created)
         case .createTemplate(let template):
             name = template.name.text
-            try add(template.hostSettings, in: template.configuration)
+            try add(template.hostSettings, in: template.configuration, creating: created)
             add(template.requirements.disks, creating: created)
         case .restore(.replace(.numbered(let id), let change, _, _)):
             let machine = state.machine(id)
             name = machine?.name.text ?? ""
-            try add(change.hostSettings, in: change.configuration)
+            try add(change.hostSettings, in: change.configuration, creating: created)
             add(change.requirements.disks.added(to: machine?.requirements.disks ?? []), creating: created)
         case .restore(.create(let creation, _)): try add(creation, creating: created)
         case .createAccount(let account) where account.role == .administrator:
@@ -79,16 +98,27 @@ package struct ReturnReview {
         }
     }
 
-    private mutating func add(_ hostSettings: [HostSetting]?, in text: String) throws(APIRefusal) {
+    private mutating func add(_ hostSettings: [HostSetting]?, in text: String, creating created: Set<String>) throws(APIRefusal) {
         guard hostSettings?.isEmpty != true else { return }
-        let exact = try MachineReading.parse(text).settings
+        let configuration = try MachineReading.parse(text)
+        var exact = configuration.settings
+        // Each restore test has other names for its volumes, and the code must still fit.
+        for index in exact.disks.indices where created.contains(exact.disks[index].target) { exact.disks[index].target = "new volume" }
         let shown = try MachineReading.parse(DomainConfigurationText.hidingPasswords(in: text)).settings
-        for setting in hostSettings ?? [.invalidConfiguration] {
+        var listed = hostSettings ?? [.invalidConfiguration]
+        // Nobody may confirm a setting that he has not seen.
+        if listed.contains(where: { if case .more = $0 { true } else { false } }) { listed = review.allHostSettings(of: configuration) }
+        guard listed.count <= Self.mostSettings else {
+            throw APIRefusal(
+                .conflict, cause: "\"\(name)\" comes back with \(listed.count) settings that only an administrator may choose.",
+                remedy: "That is too many for a review, so its vm.cfg is probably forged. Use another backup, or correct the description.")
+        }
+        for setting in listed {
             switch setting {
             case .display: settings.append(("a display that a process of root serves", "display"))
             // The confirmation fits only this whole text.
             case .invalidConfiguration: settings.append(("settings that Xen cannot read", text))
-            case .more(let count): settings.append(("\(count) more that are not shown", text))
+            case .more: preconditionFailure("the list is complete")
             case .key(let word), .disk(let word, _), .interface(let word, _):
                 settings.append((Self.quoted(shown.text(of: setting) ?? word), exact.text(of: setting) ?? word))
             }
@@ -105,9 +135,8 @@ package struct ReturnReview {
 
     /// The text is hostile, and goes to a terminal.
     private static func quoted(_ text: String) -> String {
-        let bytes = text.utf8.prefix(shownBytes).map { (0x20..<0x7F).contains($0) && $0 != UInt8(ascii: "`") ? $0 : UInt8(ascii: "?") }
-        let rest = text.utf8.count - bytes.count
-        return "`\(String(decoding: bytes, as: UTF8.self))`" + (rest > 0 ? " and \(rest) more bytes" : "")
+        let bytes = text.utf8.map { (0x20..<0x7F).contains($0) && $0 != UInt8(ascii: "`") ? $0 : UInt8(ascii: "?") }
+        return "`\(String(decoding: bytes, as: UTF8.self))`"
     }
 }
 

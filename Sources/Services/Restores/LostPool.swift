@@ -118,6 +118,29 @@ package enum LostObject: Sendable {
                 deletion: [.lockMachine(machine.id, isOn: false), .deleteMachine(machine.id, withDisks: true)])
         }
     }
+
+    /// The change for a present object whose owner or members came back after it, for example because they needed a confirmation.
+    package func completion(in state: PoolView, by caller: Caller) -> (command: PoolCommand, note: String)? {
+        switch self {
+        case .rule(let saved):
+            let members = saved.machines.compactMap(VirtualMachineName.init).filter { state.machine(named: $0) != nil }
+            guard let rule = RuleName(saved.name).flatMap(state.rule(named:)), rule.definition.kind.rawValue == saved.kind,
+                Set(rule.definition.machines).isStrictSubset(of: members)
+            else { return nil }
+            let added = members.filter { !rule.definition.machines.contains($0) }
+            let command = PoolCommand.rule(.numbered(rule.id), .change(RuleChange(addedMachines: added)))
+            return (command, "The rule gets \(added.count) more of its machines.")
+        case .machine(let source):
+            // A machine without its owner belongs to the account that has restored it.
+            let restorer: AccountID? = if case .operator(_, let account, _) = caller.principal { account } else { nil }
+            guard let machine = source.namesake(in: state), machine.owner == restorer,
+                let owner = source.owner(in: state, for: machine.group.map { .numbered($0) }), owner.id != restorer
+            else { return nil }
+            let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(owner.id), group: nil))
+            return (command, "The machine gets its former owner \(owner.name).")
+        case .group, .account, .network, .iso, .template, .absentMachine, .plan: return nil
+        }
+    }
 }
 
 /// Makes the commands for the objects of a lost pool. They pass the same checks as those of any administrator.

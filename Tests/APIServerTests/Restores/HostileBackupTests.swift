@@ -47,7 +47,7 @@ struct HostileBackupTests {
         guard case .restore(.create(.createMachine(let machine), _)) = command else { throw Scene.Unexpected.stream }
         #expect(machine.requirements.diskPaths == ["/OVS/disks/web-restored-disk1.img"] && machine.hostSettings == [.key("pci")])
         #expect(machine.uuid != web.uuid && machine.requirements.interfaces.map(\.address) == [nil] && restore.notes.count == 3)
-        let review = try ReturnReview(command, PoolView(await pool.scene.gateway.state, seenBy: .everything))
+        let review = try ReturnReview(command, PoolView(await pool.scene.gateway.state, seenBy: .everything), .none)
         #expect(review.refusal(unlessAmong: []) != nil && review.refusal(unlessAmong: review.confirmation.map { [$0] }) == nil)
     }
 

@@ -221,6 +221,14 @@ lose_pool() {
   start_agent 1
 }
 
+# adopts REPOSITORY: adopts all that a repository has, and confirms the settings that only an administrator may choose.
+adopts() {
+  local confirmations
+  confirmations=$(pool storage adopt "$1" --dry-run | grep -oE -e '--confirm [0-9a-f]{20}' || true)
+  # shellcheck disable=SC2086
+  pool storage adopt "$1" $confirmations
+}
+
 # --- For pools of several servers ---
 
 # place NAME: prints the number of the server with this virtual machine, or nothing.

@@ -58,7 +58,7 @@ step "a new pool brings the machines back" 'pool vm ls -o name > "$work/before"
   in_dom0 -1 "mkdir /disk/main"; pool storage add /disk/main --server xen1
   until_true $PATIENCE "in_dom0 -1 \"[ \\\$(ls /disk/main/.ovm | wc -l) = $(wc -l < "$work/before") ]\""
   lose_pool; pool storage add /disk/main --take-over; until_true $PATIENCE "pool storage show main -o json | grep -q canClone"
-  pool storage adopt main; pool vm ls -o name | diff "$work/before" -; starts first'
+  adopts main; pool vm ls -o name | diff "$work/before" -; starts first'
 
 echo "$failures failures, $SECONDS s"
 [ $failures = 0 ]

@@ -146,7 +146,7 @@ step "the storage alone is enough" 'for name in thin fast; do pool template crea
   lose_pool
   for pair in thin=vg0/thin fast=/nfs/fast slow=/nfs/slow; do
     refuses "another pool" storage add ${pair#*=} --name ${pair%=*}; pool storage add ${pair#*=} --name ${pair%=*} --take-over
-    until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"; pool storage adopt ${pair%=*}
+    until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"; adopts ${pair%=*}
   done
   inventory | diff "$work/before" -; pool storage check; pool vm start thin-pair; pool vm stop thin-pair --force; wc -l < "$work/before"'
 step "the check finds a foreign and a missing file" 'in_dom0 "touch /nfs/fast/disks/foreign; lvm lvrename vg0 new renamed"

@@ -30,7 +30,8 @@ struct Restic {
         variables.append("RESTIC_REPOSITORY=\(address.text)")
         var bucket: Bucket?
         switch address {
-        case .folder: break
+        case .folder:
+            do { try SharedMounts().protect(address.text) } catch { throw BackupError(.unfit, error.message) }
         case .sftp(let user, let host, let port, _):
             options += ["-o", "sftp.command=\(try SecureShell.command(user: user, host: host, port: port, target, call.work))"]
         case .s3(let server, let name, let folder):

@@ -75,8 +75,9 @@ extension OpenFile {
     /// The path under which child processes find the file, also if it has no name.
     var processPath: String { "/proc/\(getpid())/fd/\(descriptor)" }
 
-    /// Opens a file or a block device for reading, and follows links.
+    /// Opens a file or a block device for reading, and follows the links of the server's own disks.
     static func disk(at path: String) throws(StorageStop) -> OpenFile {
+        try HostFolders.protect(path)
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
         guard descriptor >= 0 else { throw .system("open \(path)", errno) }
         let file = OpenFile(descriptor: descriptor, path: path)

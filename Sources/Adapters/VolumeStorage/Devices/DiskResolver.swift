@@ -26,7 +26,7 @@ struct DiskResolver {
         self.system = system
     }
 
-    /// Returns nil if the path leads to neither a file nor a block device.
+    /// Returns nil if the path leads nowhere. A target that is neither a file nor a block device has no parts.
     mutating func target(of path: String) throws(StorageStop) -> DiskTarget? { try target(of: path, depth: 0) }
 
     private mutating func target(of path: String, depth: Int) throws(StorageStop) -> DiskTarget? {
@@ -40,7 +40,7 @@ struct DiskResolver {
         switch status.st_mode & S_IFMT {
         case S_IFREG: target = try file(at: real, status)
         case S_IFBLK: target.parts = try parts(ofDevice: "\(system)/dev/block/\(status.deviceNumber)", &target, depth: depth)
-        default: return nil
+        default: break
         }
         target.parts = Set(target.parts).sorted()
         target.isLink = lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK

@@ -18,9 +18,15 @@ struct FolderEngine: FileEngine {
 
     // MARK: The repository
 
+    /// Opens the folder, whatever it has. Nil if there is none.
+    func openFolder() throws(StorageStop) -> OpenFolder? {
+        try HostFolders.protect(place.location, settings.sharedMounts)
+        return try OpenFolder.open(place.location)
+    }
+
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
-        guard let root = try OpenFolder.open(place.location), let marker = try Self.marker(of: root), marker.identity == place.identity
+        guard let root = try openFolder(), let marker = try Self.marker(of: root), marker.identity == place.identity
         else {
             throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage at that path.")
         }
@@ -58,7 +64,7 @@ struct FolderEngine: FileEngine {
     }
 
     func look() throws(StorageStop) -> RepositorySighting? {
-        guard let root = try OpenFolder.open(place.location), let marker = try Self.marker(of: root), marker.identity == place.identity,
+        guard let root = try openFolder(), let marker = try Self.marker(of: root), marker.identity == place.identity,
             marker.file.belongs(to: pool)
         else { return nil }
         LoopDevices.grow(below: place.location)
@@ -76,8 +82,8 @@ struct FolderEngine: FileEngine {
     func canClone() throws(StorageStop) -> Bool { try trials.canClone(place.identity, in: openRoot()) }
 
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
-        try HostFolders.requireStorage(place.location)
-        guard let root = try OpenFolder.open(place.location) else {
+        try HostFolders.requireStorage(place.location, besides: settings.dataFolder)
+        guard let root = try openFolder() else {
             throw .other(
                 "\(SystemText.thisServer) has no folder \(place.location). Create the folder or mount the storage, then try again.")
         }
@@ -112,8 +118,8 @@ struct FolderEngine: FileEngine {
     private static func markerDraft() -> String { "\(RepositoryMarker.name)-\(UInt64.random(in: .min ... .max))" }
 
     func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
-        try HostFolders.requireStorage(place.location)
-        guard let root = try OpenFolder.open(place.location), var marker = try Self.marker(of: root),
+        try HostFolders.requireStorage(place.location, besides: settings.dataFolder)
+        guard let root = try openFolder(), var marker = try Self.marker(of: root),
             !isKnown || marker.identity == place.identity
         else { throw .nothingToTakeOver(place.location) }
         if let former = marker.file.pool, let bin = try root.folder(Self.binName) { try FolderBin(bin, of: former).give(to: pool) }

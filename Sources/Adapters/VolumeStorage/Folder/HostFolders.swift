@@ -13,12 +13,13 @@ enum HostFolders {
     ]
 
     /// Checks the path itself, and the folder that it leads to.
-    static func requireStorage(_ path: String) throws(StorageStop) {
+    static func requireStorage(_ path: String, besides dataFolder: String) throws(StorageStop) {
         guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= 1_024 else {
             throw .other("\"\(path)\" cannot be a repository. Enter an absolute path without \"..\", such as /srv/ovm.")
         }
         guard let target = realPath(path) else { return }
-        guard system.contains(where: { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }) else { return }
+        let own = system + [realPath(dataFolder) ?? dataFolder]
+        guard own.contains(where: { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }) else { return }
         throw .other("\(path) contains files of the server's operating system. Use another folder, for example /srv/ovm or a mount point.")
     }
 
@@ -26,6 +27,11 @@ enum HostFolders {
     static func requireMounted(_ path: String, table: MountTable) throws(StorageStop) {
         guard let missing = table.missingMount(above: realPath(path) ?? path) else { return }
         throw .other("\(SystemText.thisServer) has not mounted \(missing), although /etc/fstab lists it. Run `mount \(missing)` there.")
+    }
+
+    /// Keeps links and devices on shared storage from leading to the server's own files. Call this before anything opens the path.
+    static func protect(_ path: String, _ mounts: SharedMounts = SharedMounts()) throws(StorageStop) {
+        do { try mounts.protect(path) } catch { throw .other(error.message) }
     }
 
     /// Returns the path without links. Nil if it leads nowhere.

@@ -12,7 +12,7 @@ package struct ReleasedStorage: Sendable {
 
     /// Rejects disks in released folders that are links to files outside, or device nodes.
     ///
-    /// Somebody who can write to the folder could still replace a file between this check and the moment when Xen opens it.
+    /// Somebody who can write to a local folder could still replace a file before Xen opens it. `SharedMounts` protects the others.
     package func check(_ disks: [DiskPlan]) throws(XenRefusal) {
         for disk in disks where disk.script == nil {
             guard let path = disk.path, isReleased(path) else { continue }

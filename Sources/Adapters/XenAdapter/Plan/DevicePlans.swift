@@ -57,6 +57,7 @@ package struct DiskPlan: Hashable, Sendable {
         specification = disk.specification
         isTrusted = disk.isTrusted
         if disk.access.isShared, !isCDROM, named == nil, script == nil { share() }
+        if isLeftOut { keys.warn("disk", element: index, "The guest does not see the empty drive \(device). Only an HVM guest would.") }
         for other in disk.others {
             let shown = ForeignText.shown(other.key, longest: 40)
             keys.warn("disk", element: index, "The parameter `\(shown)` of the disk \(device) is ignored.")

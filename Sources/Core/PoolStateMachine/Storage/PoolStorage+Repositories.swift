@@ -113,7 +113,7 @@ extension PoolStorage {
         if let template {
             throw Refused(.repositoryInUse, .repositoryUsedByTemplate(repository: repository.name, template: template))
         }
-        if let snapshot = volumes.of(repository.id).lazy.compactMap(snapshots.having).first {
+        if let snapshot = volumes.of(repository.id).lazy.compactMap(snapshots.having).first ?? snapshot(reading: repository, pool) {
             let machine = pool.machines[snapshot.machine]?.name
             throw Refused(.repositoryInUse, .repositoryUsedBySnapshot(repository: repository.name, vm: machine, snapshot: snapshot.name))
         }
@@ -128,6 +128,19 @@ extension PoolStorage {
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         change { $0.repositories[repository.id] = nil }
         context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryWasRemoved(repository: repository.name))
+    }
+
+    /// The oldest snapshot with a read-only disk in a repository. A rollback leaves out such a disk if it was deleted. Without the
+    /// repository, it would take the path for the choice of an administrator.
+    private func snapshot(reading repository: Repository, _ pool: StorageSurroundings) -> MachineSnapshot? {
+        guard pool.format >= PoolLimits.securityFormat else { return nil }
+        let folder = repository.place.path(of: "")
+        // Local repositories can have the same path.
+        guard repositories.values.count(where: { $0.place.path(of: "") == folder }) == 1 else { return nil }
+        let reading = snapshots.all.values.filter { snapshot in
+            snapshot.requirements.disks.contains { !$0.access.isWritten && StoragePath.isBelow(StoragePath.normalized($0.path), folder) }
+        }
+        return reading.min { $0.id < $1.id }
     }
 
     // MARK: Reports

@@ -8,12 +8,15 @@ extension DomainSettings {
     package var hostSettings: [HostSetting] { hostSettings(addedTo: nil) }
 
     /// The same for a new text of a machine: only what differs from its former settings. An administrator has chosen the others before.
-    package func hostSettings(addedTo former: DomainSettings?) -> [HostSetting] {
+    package func hostSettings(addedTo former: DomainSettings?) -> [HostSetting] { Self.limited(allHostSettings(addedTo: former)) }
+
+    /// The same without a limit for the length of the list.
+    package func allHostSettings(addedTo former: DomainSettings? = nil) -> [HostSetting] {
         let newDisks = Self.added(disks, to: former?.disks).compactMap { $0.element.hostAccess }
         let newInterfaces = Self.added(interfaces, to: former?.interfaces).compactMap { $0.element.hostAccess("\($0.offset)") }
         let further = Self.added(others, to: former?.others).map { $0.element }.filter { !HarmlessSetting.includes($0) }
         let keys = bootAccess(addedTo: former).map(HostSetting.key)
-        return Self.limited(keys + newDisks + newInterfaces + further.map { .key(DisplayText.shortened($0.key)) })
+        return keys + newDisks + newInterfaces + further.map { .key(DisplayText.shortened($0.key)) }
     }
 
     /// Returns the elements that are not in `former`. Of several equal elements, each one needs its own in `former`.

@@ -132,6 +132,7 @@ struct AgentProcess {
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
         if configuration.hypervisor == .xen { storageSettings.dmsetup = "/sbin/dmsetup" }
         if configuration.hypervisor == .xen { storageSettings.guestAgents = GuestAgentSockets.folder }
+        storageSettings.dataFolder = directory.path
         storageSettings.captureFolder = "\(directory.path)/captures"
         if configuration.hypervisor == .simulated {
             storageSettings.savedStatePath = try SimulatedHostFolder(directory.path).savedStateFiles()

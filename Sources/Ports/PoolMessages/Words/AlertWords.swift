@@ -149,7 +149,8 @@ enum AlertWords {
         """,
         .exposedTargetKey: """
         The key of the backup target "{name}". It opens later backups too. => Add a target at a new address[ (`ovm backup target add`)], \
-        and move the plans to it. Then remove this one[: `ovm backup target rm {name}`].
+        move the plans to it, and run them. Keep the old recovery sheet for the older backups. Then remove this target[: `ovm backup \
+        target rm {name}`].
         """,
         .exposedWebCertificate: """
         The private key of the organisation's certificate. => Revoke the certificate, and set one with a new key[: `ovm pool certificate \

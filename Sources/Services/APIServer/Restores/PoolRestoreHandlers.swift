@@ -108,6 +108,9 @@ struct PoolRestoreHandlers: Handlers {
         if let present = object.present(in: try await state(request)) {
             guard present.hasFailed else {
                 (document.status, document.task) = ("present", present.task?.number)
+                guard let completion = object.completion(in: try await state(request), by: caller) else { return }
+                if !isTrial { _ = try await writes.write(completion.command, for: request) }
+                document.notes.append(completion.note)
                 return
             }
             for command in present.deletion where !isTrial { try await settle(try await writes.write(command, for: request), request) }
@@ -117,7 +120,8 @@ struct PoolRestoreHandlers: Handlers {
             document.status = "left-out"
             return
         }
-        if let refusal = try ReturnReview(command, try await state(request)).refusal(unlessAmong: wanted.confirm) { throw refusal }
+        let review = try ReturnReview(command, try await state(request), api.review)
+        if let refusal = review.refusal(unlessAmong: wanted.confirm) { throw refusal }
         guard !isTrial else { return }
         let task = TaskID(try await writes.write(command, for: request.with(backup: object.source?.backup)).index.number)
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)

@@ -95,7 +95,7 @@ struct RestoreHandlers: Handlers {
         let command = try command(&restore, state)
         // The pool refuses such settings from all other roles.
         if try await callers.caller(of: request).role == .administrator,
-            let refusal = try ReturnReview(command, state).refusal(unlessAmong: confirmed)
+            let refusal = try ReturnReview(command, state, api.review).refusal(unlessAmong: confirmed)
         {
             throw refusal
         }

@@ -74,17 +74,12 @@ struct AdoptionHandlers: Handlers {
         let request = request.with(idempotencyKey: nil)
         let end = clock.now().monotonic + APILimits.adoptionTime
         var count = 0
-        for step in plan.steps.indices {
-            guard let wish = plan.steps[step].wish else { continue }
+        for step in plan.order {
             guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
+            guard let command = plan.command(of: step, confirmed: confirmed, state) else { continue }
             do throws(APIRefusal) {
-                let command = try plan.command(for: wish, confirmed: confirmed, state)
                 let task = TaskID(try await writes.write(command, for: request).index.number)
-                if case .createMachine(let machine) = command, machine.volumes.isEmpty {
-                    plan.adopted(step, by: nil)
-                } else {
-                    plan.adopted(step, by: task)
-                }
+                plan.adopted(step, by: command, as: task, state)
                 count += 1
             } catch {
                 // Without an outcome, the next request finds out what was adopted.

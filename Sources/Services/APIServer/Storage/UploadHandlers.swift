@@ -49,8 +49,13 @@ struct UploadHandlers: Handlers {
         guard upload.passed != nil || offset == upload.offset else { throw Self.wrongOffset(offset, expected: upload.offset) }
         let left = max(0, upload.length - offset)
         guard request.headers["content-length"].flatMap({ Int64($0) }) ?? 0 <= left else { throw Self.tooLong(upload.length) }
+        let sender = try await callers.caller(of: request).principal
+        func record() { api.audit.recordPart(of: upload.volume, in: upload.job, from: offset, by: sender, request) }
         if let passed = upload.passed {
-            return try await withPermit(for: request) { () async throws(APIRefusal) in try await passed.receive(request, at: offset) }
+            return try await withPermit(for: request) { () async throws(APIRefusal) in
+                record()
+                return try await passed.receive(request, at: offset)
+            }
         }
         func receive(_ part: [UInt8]) async throws(APIRefusal) {
             guard Int64(part.count) <= upload.length - upload.offset else { throw Self.tooLong(upload.length) }
@@ -58,6 +63,7 @@ struct UploadHandlers: Handlers {
             upload.offset = try await store(part, of: upload)
         }
         try await withPermit(for: request) { () async throws(APIRefusal) in
+            record()
             try await request.passBody(inPartsOf: APILimits.uploadPartBytes, to: receive)
         }
         return APIReply(status: 204, headers: Self.headers(of: upload) + APIReply.headers(of: read.meta), content: .bytes([]))

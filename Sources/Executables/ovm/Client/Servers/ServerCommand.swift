@@ -105,7 +105,7 @@ struct ServerCommand: AsyncParsableCommand {
         private static func warn(_ client: PoolClient) async {
             do throws(ClientError) {
                 let exposed = try await client.call(ExposedSecretAPI.listExposedSecrets)
-                if !exposed.secrets.isEmpty { Console.note(ExposedSecretText.text(of: exposed) + "\n") }
+                Console.note(ExposedSecretText.text(of: exposed) + "\n")
                 let left = try await client.servers().elements.count
                 if let warning = ServerText.warning(ofServersLeft: left) { Console.complain(warning) }
             } catch {
