@@ -133,14 +133,17 @@ struct AttackTests {
         #expect(try run("storage adopt main").status == 1 && ovm("vm ls -o name").isEmpty)
     }
 
-    @Test("a backup follows no link out of a repository")
-    func backsUpNoLink() throws {
+    @Test("a backup follows no link out of a repository, and none into another one", arguments: [false, true])
+    func backsUpNoLink(toRepository: Bool) throws {
         try addTarget()
+        let other = "\(scene.folder)/other"
+        try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
+        if toRepository { try ovm("storage add \(other)") }
         let text = "name = 'web'\nmemory = 64\ntype = 'hvm'\ndisk = ['\(storage)/disks/own.img,raw,xvda,w']\n"
         try text.write(toFile: "\(scene.folder)/web.cfg", atomically: true, encoding: .utf8)
         try ovm("vm create -f \(scene.folder)/web.cfg")
-        try Data(count: 1 << 20).write(to: URL(filePath: "\(scene.folder)/secret"))
-        try FileManager.default.createSymbolicLink(atPath: "\(storage)/disks/own.img", withDestinationPath: "\(scene.folder)/secret")
+        try Data(count: 1 << 20).write(to: URL(filePath: "\(other)/secret"))
+        try FileManager.default.createSymbolicLink(atPath: "\(storage)/disks/own.img", withDestinationPath: "\(other)/secret")
 
         #expect(try run("backup run web").status == 1)
     }
@@ -191,6 +194,18 @@ struct AttackTests {
 
         try ovm("snapshot rollback web first")
         #expect(try !ovm("vm show web --config").contains(other))
+    }
+
+    @Test("a rollback does not attach the new disk of another group that has the name of a deleted disk")
+    func rollsBackToNoStrangersDisk() throws {
+        let lines = [
+            "group create shop", "group create lab", "vm create web --memory 64M --disk 8M --group shop",
+            "disk create ledger --size 1M --group shop", "vm disk attach web ledger,raw,xvdb,r", "snapshot create web first",
+            "vm disk detach web xvdb", "disk rm ledger", "disk create ledger --size 1M --group lab", "snapshot rollback web first",
+        ]
+        for line in lines { try ovm(line) }
+
+        #expect(try !ovm("vm show web --config").contains("ledger"))
     }
 
     @Test("a backup with a boot loader comes back only after a confirmation, and the audit log says whose data it has")

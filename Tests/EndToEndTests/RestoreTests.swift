@@ -168,15 +168,15 @@ struct RestoreTests {
         for line in lines { try old(line) }
         for server in lost.file.servers { try lost.cutPower(server.name) }
         let (found, ovm) = try pool()
-        defer { withExtendedLifetime(found) {} }
 
         let first = try ovm.run("pool restore --from vault")
         #expect(try first.status == 1 && ovm.names("vm ls") == ["mail", "web"] && !ovm.names("account ls").contains("anna"), "\(first)")
         let codes = Set((first.output + first.errors).matches(of: /--confirm [0-9a-f]{20}/).map(\.output))
+        try account("mal", "--role user", in: found)("vm create db --memory 64M")
         try ovm("pool restore --from vault \(codes.joined(separator: " "))")
 
         #expect(try ovm.object("vm show web")["owner"] as? String == "anna")
-        #expect(try ovm.object("rule show apart")["machines"] as? [String] == ["db", "mail", "web"])
+        #expect(try ovm.object("rule show apart")["machines"] as? [String] == ["db-restored", "mail", "web"])
     }
 
     @Test("a user restores a copy, one disk, the machine itself, and the deleted machine; nobody else can")

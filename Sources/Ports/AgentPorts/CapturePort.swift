@@ -30,7 +30,7 @@ package struct CaptureRequest: Hashable, Sendable {
     package var freezing: UniqueIdentifier?
     /// Whether the pieces are compared with the base. Otherwise all get a new stamp, and the base stays as it is.
     package var tracksChanges: Bool
-    /// The released folders and the repositories. A `path` in one of them must lead to a regular file in one of them.
+    /// The released folders and the repositories. A `path` in one of them must lead to a regular file in the same one.
     package var allowedDiskPaths: [String] = []
 
     package init(disks: [Disk], isRunning: Bool, freezing: UniqueIdentifier? = nil, tracksChanges: Bool = false) {

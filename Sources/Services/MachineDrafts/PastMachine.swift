@@ -50,9 +50,15 @@ package struct PastMachine: Sendable {
     private var missingPaths: [String] {
         let kept = Set((present.requirements.diskPaths + snapshot.disks.map(\.path)).map(StoragePath.normalized))
         return snapshot.requirements.disks.filter { !$0.access.isWritten }.map { StoragePath.normalized($0.path) }.filter { path in
-            !kept.contains(path) && state.volume(atPathOnServers: path)?.kind ?? .snapshot == .snapshot
-                && state.repositories.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
+            !kept.contains(path) && !hasDisk(at: path) && state.repositories.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
         }
+    }
+
+    /// Another group may have made a new volume with the name of a deleted one. That is not the disk of the snapshot.
+    private func hasDisk(at path: String) -> Bool {
+        guard let volume = state.volume(atPathOnServers: path), volume.kind != .snapshot else { return false }
+        let isOwn = Tenant(owner: volume.owner, group: volume.group) == Tenant(owner: present.owner, group: present.group)
+        return isOwn || volume.isApproved || volume.createdAt <= snapshot.createdAt
     }
 
     /// The settings of that moment, with the snapshot's own volumes as disks.

@@ -120,7 +120,10 @@ package struct ReturnReview {
             case .invalidConfiguration: settings.append(("settings that Xen cannot read", text))
             case .more: preconditionFailure("the list is complete")
             case .key(let word), .disk(let word, _), .interface(let word, _):
-                settings.append((Self.quoted(shown.text(of: setting) ?? word), exact.text(of: setting) ?? word))
+                let visible = shown.text(of: setting)
+                let isWhole = visible == configuration.settings.text(of: setting)
+                let warning = isWhole ? "" : " (the hidden part looks like a password, but may be anything)"
+                settings.append((Self.quoted(visible ?? word) + warning, exact.text(of: setting) ?? word))
             }
         }
     }

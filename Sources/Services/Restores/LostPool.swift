@@ -17,7 +17,8 @@ package enum LostObject: Sendable {
     case machine(RestoreSource)
     /// A machine that is not restored, with the reason.
     case absentMachine(name: String, reason: String)
-    case rule(SavedPool.Rule)
+    /// A rule, with those of its machines that the backup describes.
+    case rule(SavedPool.Rule, [SavedPool.Machine])
     case plan(SavedPool.Plan)
 
     /// Lists the objects. The same backups always give the same order.
@@ -54,7 +55,8 @@ package enum LostObject: Sendable {
         objects += saved.machines.filter { !stored.contains($0.uuid) }.map {
             .absentMachine(name: $0.name, reason: "The target has no backup of this machine.")
         }
-        return objects + saved.rules.map(LostObject.rule) + saved.plans.map(LostObject.plan)
+        let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
+        return objects + saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) } + saved.plans.map(LostObject.plan)
     }
 
     /// The backup that has the object's data. Nil for an object without data.
@@ -76,7 +78,7 @@ package enum LostObject: Sendable {
             case .template(let template, _): ("template", template.name)
             case .machine(let source): ("vm", source.backup.subject.name)
             case .absentMachine(let name, _): ("vm", name)
-            case .rule(let rule): ("rule", rule.name)
+            case .rule(let rule, _): ("rule", rule.name)
             case .plan(let plan): ("plan", plan.name)
             }
         var document = RestoredObjectDocument(kind: kind, name: String(name.prefix(100)), status: "new")
@@ -100,7 +102,7 @@ package enum LostObject: Sendable {
         case .group(let group): return GroupName(group.name).flatMap(state.group(named:)).map { _ in Present() }
         case .account(let account): return state.account(named: account.name).map { _ in Present() }
         case .network(let network): return state.network(network.name).map { _ in Present() }
-        case .rule(let rule): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
+        case .rule(let rule, _): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
         case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
         case .absentMachine: return nil
         case .iso(let file, _):
@@ -122,8 +124,8 @@ package enum LostObject: Sendable {
     /// The change for a present object whose owner or members came back after it, for example because they needed a confirmation.
     package func completion(in state: PoolView, by caller: Caller) -> (command: PoolCommand, note: String)? {
         switch self {
-        case .rule(let saved):
-            let members = saved.machines.compactMap(VirtualMachineName.init).filter { state.machine(named: $0) != nil }
+        case .rule(let saved, let machines):
+            let members = state.names(of: machines)
             guard let rule = RuleName(saved.name).flatMap(state.rule(named:)), rule.definition.kind.rawValue == saved.kind,
                 Set(rule.definition.machines).isStrictSubset(of: members)
             else { return nil }
@@ -131,10 +133,12 @@ package enum LostObject: Sendable {
             let command = PoolCommand.rule(.numbered(rule.id), .change(RuleChange(addedMachines: added)))
             return (command, "The rule gets \(added.count) more of its machines.")
         case .machine(let source):
-            // A machine without its owner belongs to the account that has restored it.
+            // A machine without its owner belongs to the account that has restored it. Only an administrator comes back late, and
+            // he gains no right by this. Another account could get a stranger's machine that has the same UUID.
             let restorer: AccountID? = if case .operator(_, let account, _) = caller.principal { account } else { nil }
             guard let machine = source.namesake(in: state), machine.owner == restorer,
-                let owner = source.owner(in: state, for: machine.group.map { .numbered($0) }), owner.id != restorer
+                let owner = source.owner(in: state, for: machine.group.map { .numbered($0) }), owner.id != restorer,
+                owner.role == .administrator
             else { return nil }
             let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(owner.id), group: nil))
             return (command, "The machine gets its former owner \(owner.name).")
@@ -253,8 +257,8 @@ package struct LostObjectReading {
     }
 
     /// Nil if too few of its machines have come back.
-    package mutating func command(_ rule: SavedPool.Rule) throws(APIRefusal) -> PoolCommand? {
-        let machines = rule.machines.compactMap(VirtualMachineName.init).filter { isTrial || state.machine(named: $0) != nil }
+    package mutating func command(_ rule: SavedPool.Rule, with members: [SavedPool.Machine]) throws(APIRefusal) -> PoolCommand? {
+        let machines = isTrial ? rule.machines.compactMap(VirtualMachineName.init) : state.names(of: members)
         if machines.count < rule.machines.count { notes.append("The pool lacks \(rule.machines.count - machines.count) of its machines.") }
         guard machines.count > 1 || machines.count == rule.machines.count || !rule.tags.isEmpty else { return nil }
         return .createRule(
@@ -280,5 +284,12 @@ package struct LostObjectReading {
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
         if let fault = definition.fault { throw APIRefusal(.conflict, fault) }
         return .backup(.putPlan(definition, isNew: true))
+    }
+}
+
+extension PoolView {
+    /// The present names of those machines that have come back. Another machine may have taken a former name, so the UUID decides.
+    fileprivate func names(of machines: [SavedPool.Machine]) -> [VirtualMachineName] {
+        machines.compactMap { UniqueIdentifier($0.uuid).flatMap(machine(withUUID:))?.name }
     }
 }

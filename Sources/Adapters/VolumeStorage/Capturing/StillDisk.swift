@@ -91,13 +91,17 @@ extension OpenFile {
     /// Refuses a link or a device that a user has put into a folder for users. It asks the open file, so a swapped link does not help.
     func requireNoEscape(from folders: [String]) throws(StorageStop) {
         // All names in /dev are links and devices, and only the system makes them.
-        guard !StoragePath.isBelow(path, "/dev"), folders.contains(where: { StoragePath.isAt(path, orBelow: $0) }) else { return }
+        guard !StoragePath.isBelow(path, "/dev"), let home = Self.innermost(of: folders, around: path) else { return }
         var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
         let count = readlink(processPath, &buffer, Int(PATH_MAX))
         let target = String(decoding: buffer.prefix(max(0, count)), as: UTF8.self)
-        guard try !status().isFile || !folders.compactMap(HostFolders.realPath).contains(where: { StoragePath.isAt(target, orBelow: $0) })
-        else { return }
+        let found = Self.innermost(of: folders.compactMap(HostFolders.realPath), around: target)
+        if try status().isFile, let found, found == HostFolders.realPath(home) { return }
         throw .other("\(path) leads to a file or a device that only administrators may attach. Ask one to attach it by its real path.")
+    }
+
+    private static func innermost(of folders: [String], around path: String) -> String? {
+        folders.filter { StoragePath.isAt(path, orBelow: $0) }.max { $0.utf8.count < $1.utf8.count }
     }
 
     /// The time of the last change in nanoseconds (ctime). It comes from the file server, and not from this server's cache.

@@ -138,7 +138,7 @@ struct PoolRestoreHandlers: Handlers {
         case .network(let network): return try NetworkHandlers.command(network)
         case .iso(let file, let source): return try reading.command(file, from: source)
         case .template(let template, let source): return try reading.command(template, from: source, api.review)
-        case .rule(let rule): return try reading.command(rule)
+        case .rule(let rule, let members): return try reading.command(rule, with: members)
         case .plan(let plan): return try reading.command(plan)
         case .absentMachine(_, let reason):
             notes.append(reason)
