@@ -48,7 +48,7 @@ def bodies(operation):
     example, schema = content["example"], resolved(content["schema"])
     found = [example] + OWN_EXAMPLES.get(operation["operationId"], [])
     if isinstance(example, dict):
-        least = {key: example[key] for key in schema.get("required", [])}
+        least = {key: example[key] for key in schema.get("required", []) if key in example}
         found += [least] + [least | {key: value} for key, value in example.items()]
         found += [least | {key: 1} for key, field in schema["properties"].items() if "integer" in resolved(field).get("type", "")]
     return found + [changed for body in found[1:] or found for changed in variants(body)]

@@ -2,5 +2,5 @@
 MAX_LENGTH=4096  # bytes
 TIMEOUT="${TIMEOUT:-20}"  # seconds for one input
 SEEDS=
-INPUTS=50000
+INPUTS=-1  # only MINUTES ends the run
 NEEDS_POOL=1
