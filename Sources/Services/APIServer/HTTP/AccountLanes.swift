@@ -20,7 +20,13 @@ final class AccountLanes: Sendable {
     private let lanes = Mutex<[Caller.Payer: Lane]>([:])
 
     func run<Value>(for payer: Caller.Payer, _ work: () async throws(APIRefusal) -> Value) async throws(APIRefusal) -> Value {
-        try await withTaskExecutorPreference(executor(for: payer)) { () async throws(APIRefusal) in try await work() }
+        let lane = executor(for: payer)
+        let isThere = withUnsafeCurrentTask { $0?.unownedTaskExecutor } == lane.asUnownedTaskExecutor()
+        return try await withTaskExecutorPreference(lane) { () async throws(APIRefusal) in
+            // A task changes its thread only when it is suspended.
+            if !isThere { await Task.yield() }
+            return try await work()
+        }
     }
 
     func executor(for payer: Caller.Payer) -> any TaskExecutor {
