@@ -2,95 +2,106 @@ import PoolModel
 import PoolStateMachine
 import Testing
 
-/// Sara takes as much of a limit as she gets. Leo is in another group, and must still find room.
-@Suite("A group gets only its share of each limit")
+@Suite("One group cannot use up what all groups share")
 struct ShareTests {
-    private let groups: TwoGroups
-    private var pool: StorageScene
-
-    init() throws {
-        groups = try TwoGroups()
-        pool = try StorageScene(in: groups.scene, free: 1_000_000)
+    /// Applies commands until one is refused. Returns how many were carried out.
+    private func fill(_ scene: inout PoolScene, by principal: Principal, _ command: (Int) throws -> PoolCommand) throws -> Int {
+        for number in 0..<20_000 {
+            if case .refused = scene.apply(try command(number), by: principal) { return number }
+        }
+        return 20_000
     }
 
-    /// - Parameters:
-    ///   - most: the number of commands that would fill the whole limit.
-    ///   - endsJobs: whether the servers finish each storage job at once.
-    ///   - command: gets a new name, and the name of a machine of the sender.
-    private mutating func exhaust(
-        _ most: Int, until message: Message, endsJobs: Bool = false, _ command: (String, String) throws -> PoolCommand
-    ) throws {
-        var accepted = 0
-        while accepted < most {
-            let outcome = pool.scene.apply(try command("n\(accepted)", "till"), by: groups.sara)
-            if case .refused(let refusal) = outcome {
-                try #require(refusal.message.includes(message), "\(refusal)")
-                break
-            }
-            if endsJobs { pool.scene.report(try pool.scene.task(outcome), .done(StorageFindings(size: Mebibytes(1)))) }
-            accepted += 1
+    @Test("machines: each group leaves as much as it has, and the last tenth is for managers")
+    func sharesMachines() throws {
+        var pool = try TwoGroups()
+
+        let first = try fill(&pool.scene, by: pool.sara) { .createMachine(try PoolScene.definition("s\($0)", uuid: UInt64($0), disks: [])) }
+        let second = try fill(&pool.scene, by: pool.leo) {
+            .createMachine(try PoolScene.definition("l\($0)", uuid: 100_000 + UInt64($0), disks: []))
         }
-        #expect((44...45).contains(accepted * 100 / most), "\(accepted) of \(most)")
-        if case .refused(let refusal) = pool.scene.apply(try command("later", "probe"), by: groups.leo) { Issue.record("\(refusal)") }
+
+        #expect(first == 4_498 && second == 2_249)
+        #expect(throws: Never.self) { try pool.scene.createMachine("manager") }
+        #expect(pool.scene.state.inconsistency == nil)
     }
 
-    @Test("machines")
-    mutating func machines() throws {
-        try exhaust(PoolLimits.machines, until: .shareOfMachinesUsed) { name, _ in
-            .createMachine(try PoolScene.definition(name, disks: []))
-        }
-    }
+    @Test("the bytes of tags")
+    func sharesTags() throws {
+        var pool = try TwoGroups()
+        let (value, till) = (String(repeating: "v", count: 1_024), pool.till)
+        for number in 0..<32_000 { pool.scene.apply(.putTag(till, key: try PoolScene.tag("k\(number)"), value: value), by: pool.sara) }
 
-    @Test("bytes of vm.cfg")
-    mutating func configurations() throws {
-        let text = String(repeating: "#", count: PoolLimits.configurationBytes)
-        try exhaust(PoolLimits.allConfigurationBytes / text.utf8.count, until: .shareOfConfigurationsUsed) { name, _ in
-            .createMachine(try PoolScene.definition(name, configuration: text, disks: []))
-        }
-    }
-
-    @Test("bytes of tags")
-    mutating func tags() throws {
-        let value = String(repeating: "x", count: PoolLimits.tagValueBytes)
-        try exhaust(PoolLimits.tagBytes / value.utf8.count, until: .shareOfTagsUsed) { name, machine in
-            .machine(.named(try #require(VirtualMachineName(machine))), .putTag(try PoolScene.tag(name), value))
-        }
-    }
-
-    @Test("rules")
-    mutating func rules() throws {
-        _ = try pool.scene.createMachine("till2", by: groups.sara)
-        _ = try pool.scene.createMachine("probe2", by: groups.leo)
-        try exhaust(PoolLimits.rules, until: .shareOfRulesUsed) { name, machine in
-            .createRule(try PoolScene.rule(name, .antiAffinity, .soft, machines: [machine, machine + "2"]))
-        }
-    }
-
-    @Test("templates")
-    mutating func templates() throws {
-        try pool.makeVolume("till", .empty(Mebibytes(1)), size: 1, by: groups.sara)
-        try pool.makeVolume("probe", .empty(Mebibytes(1)), size: 1, by: groups.leo)
-        try exhaust(PoolLimits.templates, until: .shareOfTemplatesUsed, endsJobs: true) { name, own in
-            let machine = try PoolScene.definition(name, disks: [])
-            let disk = try StorageScene.volume(name, .copy(of: try StorageScene.reference(own), size: nil), kind: .templateDisk)
-            return .createTemplate(
-                TemplateDefinition(
-                    name: machine.name, configuration: machine.configuration, requirements: machine.requirements, volumes: [disk],
-                    hostSettings: []))
-        }
+        #expect(pool.scene.state.totalTagBytes <= PoolLimits.tagBytes * 45 / 100)
+        #expect(pool.scene.apply(.putTag(pool.probe, key: try PoolScene.tag("k"), value: value), by: pool.leo) == .done(.none))
     }
 
     @Test("storage tasks")
-    mutating func storageTasks() throws {
-        try exhaust(PoolLimits.storageJobs, until: .shareOfStorageTasksUsed) { name, _ in
-            .createVolume(try StorageScene.volume(name, .empty(Mebibytes(1))))
-        }
+    func sharesJobs() throws {
+        let pool = try TwoGroups()
+        var storage = try StorageScene(in: pool.scene)
+
+        let count = try fill(&storage.scene, by: pool.sara) { .createVolume(try StorageScene.volume("d\($0)", .empty(Mebibytes(1)))) }
+
+        #expect(count == 4_500)
+        #expect(throws: Never.self) { try storage.makeVolume("other", by: pool.leo) }
     }
 
-    @Test("volumes")
-    mutating func volumes() throws {
-        try exhaust(PoolLimits.volumes, until: .shareOfVolumesUsed, endsJobs: true) { name, _ in
-            .createVolume(try StorageScene.volume(name, .empty(Mebibytes(1))))
+    @Test("the rate of a bridge")
+    func sharesBridge() throws {
+        var pool = try TwoGroups()
+        func start(_ name: String, rate: Int, by principal: Principal) throws -> CommandOutcome {
+            let definition = try PoolScene.definition(name, memory: 32, interfaces: [AddressTests.interface(rate: rate)])
+            pool.scene.apply(.createMachine(definition), by: principal)
+            return pool.scene.apply(.machine(.named(definition.name), .start), by: principal)
         }
+
+        expectRefused(try start("whole", rate: 1_000_000, by: pool.sara), .noServerFits)
+        _ = try pool.scene.task(try start("large", rate: 450_000, by: pool.sara))
+        expectRefused(try start("more", rate: 10_000, by: pool.sara), .noServerFits)
+        _ = try pool.scene.task(try start("other", rate: 200_000, by: pool.leo))
+        _ = try pool.scene.task(try start("rest", rate: 350_000, by: PoolScene.root))
+    }
+
+    @Test(
+        "only a manager puts a machine before others in the start order, or delays others",
+        arguments: [AutostartChange(order: 0), AutostartChange(delay: .seconds(600))])
+    func keepsStartOrder(change: AutostartChange) throws {
+        var pool = try TwoGroups()
+        let command = PoolCommand.changeMachine(pool.till, MachineChange(autostart: change))
+
+        expectRefused(pool.scene.apply(command, by: pool.sara), .notAllowed)
+        #expect(pool.scene.apply(command) == .done(.none))
+        #expect(pool.scene.apply(.changeMachine(pool.till, MachineChange(memory: Mebibytes(64))), by: pool.sara) == .done(.none))
+    }
+
+    @Test("saved memory counts in the disk quota")
+    func countsSavedMemory() throws {
+        var pool = try TwoGroups(quota: GroupQuota(disk: Mebibytes(1_500)))
+        let second = try pool.scene.createMachine("second", by: pool.sara)
+        for machine in [pool.till, second] {
+            try pool.scene.start(machine)
+            pool.scene.observe(machine, .running)
+        }
+
+        _ = try pool.scene.task(pool.scene.apply(.suspendMachine(pool.till), by: pool.sara))
+
+        expectRefused(pool.scene.apply(.suspendMachine(second), by: pool.sara), .quotaExceeded)
+    }
+
+    @Test("the bin holds as much as the disk quota, and the rest counts in the quota for a day")
+    func countsBin() throws {
+        let pool = try TwoGroups(quota: GroupQuota(disk: Mebibytes(1_000)))
+        var storage = try StorageScene(in: pool.scene)
+        for name in ["first", "second"] {
+            try storage.makeVolume(name, by: pool.sara)
+            let deletion = try storage.scene.task(storage.scene.apply(.volume(try StorageScene.reference(name), .delete), by: pool.sara))
+            storage.scene.report(deletion, .done(StorageFindings()))
+        }
+        storage.scene.state = try PoolState(restoring: storage.scene.state.parts)
+
+        expectRefused(storage.scene.apply(.createVolume(try StorageScene.volume("third")), by: pool.sara), .quotaExceeded)
+        storage.scene.clock += 26 * 3_600_000
+        #expect(throws: Never.self) { try storage.makeVolume("fourth", by: pool.sara) }
     }
 }
