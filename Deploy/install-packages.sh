@@ -23,6 +23,8 @@ case $purpose in
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
+  # For `make test-all SUITES=nfs`. Debian also starts the servers: `systemctl disable --now nfs-ganesha rpcbind.socket rpcbind` ends that.
+  nfs) packages=(nfs-ganesha nfs-ganesha-vfs rpcbind iproute2 util-linux) ;;
   # For `make test-all SUITES=ansible`.
   ansible) packages=(ansible-core python3) ;;
   # For `make test-all SUITES=model`. Spin writes a C program for each check.

@@ -83,7 +83,7 @@ struct FencingTests {
 
         let repair = scene.now
         try scene.master().readsSlots = true
-        #expect(try Self.fence(of: server, in: scene).at - repair >= Self.wait)
+        #expect(try Self.fence(of: server, in: scene, atMost: .seconds(70)).at - repair >= Self.wait + .seconds(60))
     }
 
     @Test("a master that cannot read the slots has another server read them")
@@ -223,17 +223,37 @@ struct FencingTests {
         #expect(fence.cause == .networkLost && fence.at - start >= .seconds(30) && server.running == 0)
     }
 
-    @Test("a server that alone lacks a repository for a minute tries to migrate its machines, and then gives them up")
+    @Test("a server that alone lacks a repository for a minute gives up only the machines that write there and can start elsewhere")
     func repositoryLost() throws {
         let (scene, server, machine) = try Self.scene()
-        let diskless = try scene.start(on: server, hasDisk: false)
-        scene.step(.factsRead(AgentScene.facts), on: server)
-        let start = scene.now
-        let fence = try Self.fence(of: server, in: scene, atMost: .seconds(200))
+        let pinned = try scene.start(on: server)
+        try scene.submit(.changeMachine(pinned, MachineChange(preferredServers: [.numbered(server.id)])))
+        try scene.start(on: server, hasDisk: false)
+        try scene.start(on: server, access: .read)
+        let others = server.guests.dropFirst().map(\.number)
 
-        #expect(fence.cause == .storageLost && fence.at - start >= .seconds(60))
+        scene.step(.factsRead(AgentScene.facts), on: server)
+        scene.elapse(.seconds(59))
+        #expect(server.running == 4)
+        scene.elapse(.seconds(45))
+
+        #expect(scene.fences.isEmpty && server.guests.map(\.number) == others && server.running == 3)
+        #expect(try scene.state().machines[machine].map { $0.status == .running && $0.placement?.server != server.id } == true)
+    }
+
+    @Test("a repository that hangs is no reason to end a machine that does not use it")
+    func sparesBystander() throws {
+        let (scene, server, _) = try Self.scene()
+        let diskless = try scene.start(on: server, hasDisk: false)
+        var facts = LeaseScene.facts
+        facts.failedChecks = FailedChecks.none.adding(silent: facts.repositories.map(\.identity))
+
+        scene.step(.factsRead(facts), on: server)
+        scene.elapse(.seconds(70))
+
+        // No migration succeeds in this scene.
         #expect(try scene.state().machines[diskless]?.migratedAt != nil)
-        try scene.elapse { try $0.state().machines[machine].map { $0.status == .running && $0.placement?.server != server.id } == true }
+        #expect(scene.fences.isEmpty && server.running == 2)
     }
 
     @Test("a repository that hangs is given up after a minute, but not if it hangs for the others too", arguments: [true, false])

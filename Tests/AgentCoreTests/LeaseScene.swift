@@ -206,12 +206,15 @@ final class LeaseScene {
 
     /// Creates a machine with a disk in the repository, and starts it on this server. Later it may run on any.
     @discardableResult
-    func start(on server: LeaseServer, _ protection: ProtectionWish = .auto, hasDisk: Bool = true, waiting: Bool = true) throws
+    func start(
+        on server: LeaseServer, _ protection: ProtectionWish = .auto, hasDisk: Bool = true, access: DiskAccess = .write,
+        waiting: Bool = true
+    ) throws
         -> VirtualMachineID
     {
         let name = try #require(VirtualMachineName("vm\(nextClient)"))
         let needs = MachineRequirements(
-            domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, disks: hasDisk ? [MachineDisk("/OVS/\(name).img")] : [])
+            domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, disks: hasDisk ? [MachineDisk("/OVS/\(name).img", access)] : [])
         try submit(
             .createMachine(
                 MachineDefinition(
@@ -312,6 +315,11 @@ final class LeaseScene {
         if latency == .zero { ready.append(work) } else { later.append((now + latency, work)) }
     }
 
+    private func result(of beat: Beat, in slot: Int, on server: LeaseServer) -> BeatResult {
+        guard server.writesSlots else { return .failed }
+        return .written(SlotFindings(of: beat, file: 1, former: slots[slot], orderMark: orders[slot]?.serial ?? 0, order: orders[slot]))
+    }
+
     func hold(_ input: HolderInput, on server: LeaseServer) {
         guard let effects = server.holder?.step(input, at: LeaseTime(now)), let wait = server.holder?.nextWake(at: LeaseTime(now)) else {
             return
@@ -321,8 +329,13 @@ final class LeaseScene {
             switch effect {
             case .call(let call): ready.append { self.hold(.hostAnswered(server.perform(call)), on: server) }
             case .beat(let beat, _, let slot):
+                let result = result(of: beat, in: slot, on: server)
                 if server.writesSlots { (slots[slot], server.renewedAt) = (.beat(beat), now) }
-                ready.append { self.hold(.beatEnded(server.writesSlots ? .written(order: self.orders[slot]) : .failed), on: server) }
+                ready.append { self.hold(.beatEnded(result), on: server) }
+            case .appeal(let beat, _, let slot):
+                let result = result(of: beat, in: slot, on: server)
+                if server.writesSlots { slots[slot] = slots[slot].including(appeal: beat.counter) }
+                ready.append { self.hold(.appealEnded(result), on: server) }
             case .tell(let status):
                 server.status = status
                 if server.reportsToAgent { ready.append { self.step(.holderReported(status), on: server) } }

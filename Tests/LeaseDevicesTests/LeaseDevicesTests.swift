@@ -43,7 +43,56 @@ private final class RecordingHost: HolderHost, Sendable {
     }
 }
 
+extension Scene {
+    /// An appeal is a sign of life, and finds the blocks of the last beat until the master writes its intent.
+    func checkAppeals(of holder: SlotDevice) throws {
+        let device = SlotDevice(secret: { [1] })
+        let intent = SlotOrder(owner: owner, session: SessionNumber(1), isIntent: true)
+        let appeals = [2, 3].map { Beat(owner: owner, session: SessionNumber(1), boot: identity, counter: $0, terms: 0, logIndex: .zero) }
+        try mark(owner: owner.pool)
+        let before = try device.beat(beat, place: place, slot: 1)
+
+        let first = try holder.appeal(appeals[0], place: place, slot: 1)
+        try device.write(intent, place: place, slot: 1)
+        let second = try holder.appeal(appeals[1], place: place, slot: 1)
+
+        #expect(first.file == before.file && first.formerCounter == 1 && first.orderMark == before.orderMark)
+        #expect(second.orderMark != before.orderMark && second.order == intent)
+        #expect(try block(at: SlotLayout.offset(ofAppeal: 1)) == appeals[1].block)
+        #expect(try device.read(place, count: 2, of: owner.pool)[1] != .beat(beat))
+        #expect(throws: SlotFault.foreignData) { try holder.appeal(beat, place: place, slot: 0) }
+    }
+}
+
+/// `make test-all SUITES=nfs` starts the server.
+struct NFSServerTests {
+    @Test("an appeal reaches the slots through a real NFS server", .serialized, arguments: ["3", "4.0", "4.1", "4.2"])
+    func appeals(version: String) throws {
+        let mounts = "/dev/vda / ext4 rw 0 0\nnas:/var/tmp /var/tmp nfs rw,vers=\(version),hard,proto=tcp,sec=sys,addr=127.0.0.1 0 0\n"
+
+        try Scene().checkAppeals(of: SlotDevice(secret: { [1] }, isReachable: { false }, mounts: { mounts }))
+    }
+}
+
 struct LeaseDevicesTests {
+    @Test("the master sees an appeal, and the holder sees an intent")
+    func appeals() throws { try Scene().checkAppeals(of: SlotDevice(secret: { [1] })) }
+
+    @Test("an erased order block and a copied file differ from those of the last beat")
+    func findsErasureAndCopy() throws {
+        let scene = try Scene()
+        let device = SlotDevice(secret: { [1] })
+        let file = URL(filePath: scene.place.path)
+        try scene.mark(owner: scene.owner.pool)
+        let before = try device.beat(scene.beat, place: scene.place, slot: 0)
+
+        try scene.put([UInt8](repeating: 0, count: SlotLayout.blockSize), at: SlotLayout.offset(ofOrder: 0))
+        try Data(contentsOf: file).write(to: file, options: .atomic)
+
+        let after = try device.appeal(scene.beat, place: scene.place, slot: 0)
+        #expect(after.orderMark != before.orderMark && after.file != before.file)
+    }
+
     @Test("the first beat makes the file; others read the beat, and the holder reads their order")
     func sharesSlots() throws {
         let scene = try Scene()
@@ -52,13 +101,13 @@ struct LeaseDevicesTests {
         #expect(throws: SlotFault.system(code: ENOENT)) { try device.read(scene.place, count: 64, of: scene.owner.pool) }
         let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
 
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 63) == nil)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 63).order == nil)
         try device.write(order, place: scene.place, slot: 63)
 
         let slots = try device.read(scene.place, count: 64, of: scene.owner.pool)
         #expect(slots == Array(repeating: .empty, count: 63) + [.beat(scene.beat)])
         #expect(try device.read(scene.place, count: 2, of: scene.owner.pool) == [.empty, .empty])
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 63) == order)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 63).order == order)
     }
 
     @Test("the holder of the storage can neither forge an order, nor move or replay one")
@@ -70,17 +119,17 @@ struct LeaseDevicesTests {
         for slot in [0, 1] { _ = try device.beat(scene.beat, place: scene.place, slot: slot) }
 
         try scene.put(order.block, at: SlotLayout.offset(ofOrder: 0))
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == nil)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0).order == nil)
         try SlotDevice(secret: { [2] }).write(order, place: scene.place, slot: 0)
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == nil)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0).order == nil)
 
         try device.write(order, place: scene.place, slot: 0)
         try scene.put(try scene.block(at: SlotLayout.offset(ofOrder: 0)), at: SlotLayout.offset(ofOrder: 1))
         let rebooted = Beat(
             owner: scene.owner, session: SessionNumber(1), boot: UniqueIdentifier(high: 6, low: 6), counter: 1, terms: 0, logIndex: .zero)
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 0) == order)
-        #expect(try device.beat(scene.beat, place: scene.place, slot: 1) == nil)
-        #expect(try device.beat(rebooted, place: scene.place, slot: 0) == nil)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 0).order == order)
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 1).order == nil)
+        #expect(try device.beat(rebooted, place: scene.place, slot: 0).order == nil)
     }
 
     @Test("a forged beat cannot say that a server has ended its machines")
@@ -112,7 +161,7 @@ struct LeaseDevicesTests {
 
         try master.write(order, place: scene.place, slot: 0)
 
-        #expect(try holder.beat(scene.beat, place: scene.place, slot: 0) == order)
+        #expect(try holder.beat(scene.beat, place: scene.place, slot: 0).order == order)
     }
 
     @Test("no beat goes below a mount point, into the repository of another pool, or over foreign data")

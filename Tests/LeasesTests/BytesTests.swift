@@ -28,14 +28,16 @@ struct BytesTests {
 
     @Test("messages and the state survive their bytes; cut bytes are refused, and wrong ones do no harm")
     func readsMessages() {
-        var server = HeldServer.leased()
+        var server = HeldServer.leased(hasStorage: true)
+        server.elapse(2_000)
+        server.hasStorage = false
         server.elapse(12_000)
         let command = HolderCommand(number: 3, .configure(server.configuration))
 
         #expect(HolderCommand(bytes: command.bytes) == command)
         #expect(HolderStatus(bytes: server.status.bytes) == server.status)
         #expect(HolderMemory(bytes: server.memory.bytes) == server.memory)
-        #expect(HolderMemory(bytes: HolderMemory().bytes.dropLast(8)) == HolderMemory(), "an earlier version saved one list less")
+        #expect(HolderMemory(bytes: HolderMemory().bytes.dropLast(64)) == HolderMemory(), "an earlier version saved fewer fields")
         for position in command.bytes.indices {
             #expect(HolderCommand(bytes: Array(command.bytes[..<position])) == nil)
             var bytes = command.bytes

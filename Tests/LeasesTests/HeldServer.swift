@@ -20,6 +20,11 @@ struct HeldServer {
     var writes = UnfinishedWrites.barrable
     var hasStorage = false
     var order: SlotOrder?
+    var file: UInt64 = 1
+    var appealsPassBar = true
+    /// Whether beats wait for ever, as behind a connection that has not recovered.
+    var beatsHang = false
+    var appeals: [Beat] = []
     /// The next call that sets a timer stalls this long first.
     var timerStall: Int64 = 0
     /// The process is killed after this number of further effects, and a new one starts.
@@ -68,8 +73,13 @@ struct HeldServer {
                 case .save(let saved): memory = saved
                 case .call(let call): inputs.append(.hostAnswered(perform(call)))
                 case .beat(let beat, _, _):
+                    guard !beatsHang else { break }
+                    inputs.append(.beatEnded(hasStorage && !isBarred ? result(of: beat) : .failed))
                     if hasStorage, !isBarred { beats.append(beat) }
-                    inputs.append(.beatEnded(hasStorage && !isBarred ? .written(order: order) : .failed))
+                case .appeal(let beat, _, _):
+                    let arrives = hasStorage && (appealsPassBar || !isBarred)
+                    inputs.append(.appealEnded(arrives ? result(of: beat) : .failed))
+                    if arrives { appeals.append(beat) }
                 case .tell(let told): status = told
                 case .notice: break
                 case .exit: hasExited = true
@@ -78,6 +88,11 @@ struct HeldServer {
                 if effectsUntilKill == 0 { return restart() }
             }
         }
+    }
+
+    private func result(of beat: Beat) -> BeatResult {
+        let mark = order.map { SlotLayout.mark(of: $0.block[...]) } ?? 0
+        return .written(SlotFindings(of: beat, file: file, former: beats.last.map { .beat($0) } ?? .empty, orderMark: mark, order: order))
     }
 
     private mutating func perform(_ call: HostCall) -> HostAnswer {

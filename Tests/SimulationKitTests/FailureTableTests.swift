@@ -214,9 +214,10 @@ import Testing
 
         scene.leases.cut(.slotReads, of: forEverybody ? scene.everybody : [try scene.pool.theMaster().id], milliseconds: 40_000)
         scene.leases.powerOff(server.id)
-        scene.pool.advance(milliseconds: 60_000)
+        scene.pool.advance(milliseconds: forEverybody ? 120_000 : 20_000)
 
-        #expect(try (forEverybody ? 40_000...56_000 : 13_000...16_000).contains(scene.time(of: .started(machine))))
+        // After a fault of all servers, each one gets a minute more.
+        #expect(try (forEverybody ? 113_000...116_000 : 13_000...16_000).contains(scene.time(of: .started(machine))))
         #expect(scene.pool.report.violations == [])
     }
 

@@ -166,7 +166,7 @@ private enum Repository {
         #expect(rows.map { [$0[0], $0[1]] } == failing.map { [$0[1], $0[2]] })
         for row in rows {
             let place = row[2].split(separator: ".").map(String.init)
-            let folder = ["LeaseHolder", "HostKeeper", "LeaseTiming"].contains(place[0]) ? "Leases" : "AgentCore/Leasing"
+            let folder = ["LeaseHolder", "HostKeeper", "LeaseTiming", "SlotMemory"].contains(place[0]) ? "Leases" : "AgentCore/Leasing"
             let code = try Repository.text("Sources/Core/\(folder)/\(place[0]).swift")
             #expect(code.contains("func \(place[1])(") || code.contains("var \(place[1]):"), "\(row[2])")
         }

@@ -10,7 +10,8 @@ extension WireSamples {
         let beat = Beat(owner: owner, session: SessionNumber(3), boot: boot, counter: 9, terms: .max, logIndex: LogIndex(8), isEnded: true)
         let order = PlacedOrder(slot: 63, order: SlotOrder(owner: owner, session: SessionNumber(3), isDeclaredDead: true))
         let messages: [LeaseMessage] = [
-            .request(LeaseRequest(number: .max, session: SessionNumber(3), boot: boot, terms: 7, isEnded: true)), .answer(number: 0),
+            .request(LeaseRequest(number: .max, session: SessionNumber(3), boot: boot, terms: 7, isEnded: true, lastBeat: 9)),
+            .answer(number: 0),
             .slotsWanted(number: 1, terms: LogIndex(5), orders: [order]), .slotsRead(number: 2, [.empty, .beat(beat), .damaged(0)]),
         ]
         return messages.flatMap { [.message(.lease($0)), .message(.relay(.lease($0), to: ServerID(3)))] }

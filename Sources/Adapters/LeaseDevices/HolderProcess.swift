@@ -43,12 +43,15 @@ package final class HolderProcess {
     private let folder: HolderFolder
     private let inbox: Inbox
     private let beats: BeatWriter
+    private let appeals: BeatWriter
     private let log: @Sendable (String) -> Void
     private let bootBytes: [UInt8]
     private let listener: Int32
+    private let thawListener: Int32
     private let lock: Int32
     private var holder: LeaseHolder
     private var connection: Int32 = -1
+    private var thawConnection: Int32 = -1
     private var buffer = [UInt8](repeating: 0, count: HolderSocket.longestMessage)
     private var hasExited = false
 
@@ -66,16 +69,20 @@ package final class HolderProcess {
             close(lock)
             throw .alreadyRunning
         }
-        guard let listener = HolderSocket.listen(at: folder.socket) else { throw .folderUnusable(path: folder.path, code: errno) }
+        guard let listener = HolderSocket.listen(at: folder.socket), let thawListener = HolderSocket.listen(at: folder.thawSocket) else {
+            throw .folderUnusable(path: folder.path, code: errno)
+        }
         let logger = CallThreads(name: "ovm.log", most: 1, mostWaiting: 256)
         let queued: @Sendable (String) -> Void = { line in _ = logger.submit { log(line) } }
         self.host = host
         self.folder = folder
         self.inbox = inbox
         self.listener = listener
+        self.thawListener = thawListener
         self.lock = lock
         self.log = queued
-        beats = BeatWriter(slots: slots, log: queued)
+        beats = BeatWriter(name: "ovm.beat", log: queued, write: slots.beat)
+        appeals = BeatWriter(name: "ovm.appeal", log: queued, write: slots.appeal)
         bootBytes = Array(boot.description.utf8)
         let saved = Self.contents(of: folder.state)
         let memory = saved.starts(with: bootBytes) ? HolderMemory(bytes: Array(saved.dropFirst(bootBytes.count))) : nil
@@ -83,7 +90,7 @@ package final class HolderProcess {
         queued(memory == nil ? "The lease holder has started." : "The lease holder has taken over from the former one.")
     }
 
-    deinit { for descriptor in [connection, listener, lock] where descriptor >= 0 { close(descriptor) } }
+    deinit { for descriptor in [connection, listener, thawConnection, thawListener, lock] where descriptor >= 0 { close(descriptor) } }
 
     /// Keeps the process in memory, and gives this thread and its later threads real-time priority. False if the system refuses.
     package static func takePriority() -> Bool {
@@ -102,12 +109,16 @@ package final class HolderProcess {
                 let (hasWatchdog, hasGuestNetwork) = host.read()
                 give(.hostRead(hasWatchdog: hasWatchdog, hasGuestNetwork: hasGuestNetwork))
             }
-            var waiting = [inbox.ends[0], connection, listener].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+            var waiting = [inbox.ends[0], connection, listener, thawConnection, thawListener].map {
+                pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
+            }
             let milliseconds = (holder.nextWake(at: Self.now()).wholeNanoseconds + 999_999) / 1_000_000
-            if poll(&waiting, 3, Int32(milliseconds)) <= 0 { give(.tick) }
+            if poll(&waiting, nfds_t(waiting.count), Int32(milliseconds)) <= 0 { give(.tick) }
             if waiting[0].revents != 0 { inbox.take().forEach(give) }
             if waiting[1].revents != 0 { receive() }
             if waiting[2].revents != 0 { accept() }
+            if waiting[3].revents != 0 { receiveThaw() }
+            if waiting[4].revents != 0 { acceptThaw() }
         }
     }
 
@@ -131,7 +142,9 @@ package final class HolderProcess {
                     next = .hostAnswered(.done)
                 case .call(let call): next = .hostAnswered(host.perform(call))
                 case .beat(let beat, let place, let slot): beats.write(beat, place, slot) { [inbox] in inbox.add(.beatEnded($0)) }
-                case .tell(let status): if connection >= 0 { HolderSocket.send(status.bytes, on: connection) }
+                case .appeal(let beat, let place, let slot): appeals.write(beat, place, slot) { [inbox] in inbox.add(.appealEnded($0)) }
+                case .tell(let status):
+                    for receiver in [connection, thawConnection] where receiver >= 0 { HolderSocket.send(status.bytes, on: receiver) }
                 case .notice(let notice):
                     if notice == .armed { replace(folder.armedMark, with: []) }
                     if notice == .disarmed { unlink(folder.armedMark) }
@@ -165,6 +178,22 @@ package final class HolderProcess {
         connection = new
         replace(folder.agent, with: AgentJobs.record(of: agent))
         give(.agentConnected)
+    }
+
+    // MARK: The operator
+
+    private func acceptThaw() {
+        if thawConnection >= 0 { close(thawConnection) }
+        thawConnection = Glibc.accept(thawListener, nil, nil)
+    }
+
+    private func receiveThaw() {
+        guard HolderSocket.peer(of: thawConnection) != nil, let bytes = HolderSocket.receive(on: thawConnection, into: &buffer) else {
+            close(thawConnection)
+            thawConnection = -1
+            return
+        }
+        if !bytes.isEmpty { give(.thawByHand) }
     }
 
     // MARK: Files
@@ -201,27 +230,31 @@ package enum HolderStartFailure: Error, Hashable, Sendable {
     }
 }
 
-/// Writes the beats on a thread that may hang, and logs when they begin or cease to fail.
+/// Writes the beats or the appeals on a thread that may hang, and logs when they begin or cease to fail.
 private final class BeatWriter: Sendable {
-    private let threads = CallThreads(name: "ovm.beat", most: 1, mostWaiting: 1)
+    typealias Write = @Sendable (Beat, SlotPlace, Int) throws(SlotFault) -> SlotFindings
+
+    private let threads: CallThreads
     private let lastFault = Mutex<SlotFault?>(nil)
-    private let slots: SlotDevice
+    private let perform: Write
     private let log: @Sendable (String) -> Void
 
-    init(slots: SlotDevice, log: @escaping @Sendable (String) -> Void) {
-        self.slots = slots
+    init(name: String, log: @escaping @Sendable (String) -> Void, write: @escaping Write) {
+        threads = CallThreads(name: name, most: 1, mostWaiting: 1)
+        perform = write
         self.log = log
     }
 
     func write(_ beat: Beat, _ place: SlotPlace, _ slot: Int, then report: @escaping @Sendable (BeatResult) -> Void) {
         let isSubmitted = threads.submit {
             var fault: SlotFault?
-            do throws(SlotFault) { report(.written(order: try self.slots.beat(beat, place: place, slot: slot))) } catch {
+            do throws(SlotFault) { report(.written(try self.perform(beat, place, slot))) } catch {
                 fault = error
                 report(.failed)
             }
             guard self.lastFault.withLock({ exchange(&$0, with: fault) }) != fault else { return }
-            self.log(fault.map { "The lease cannot be renewed on \(place.path): \($0)." } ?? "The lease is renewed on \(place.path) again.")
+            self.log(
+                fault.map { "The lease cannot be renewed on \(place.path): \($0)." } ?? "The lease holder can use \(place.path) again.")
         }
         if !isSubmitted { report(.failed) }
     }
@@ -263,8 +296,11 @@ extension HolderNotice {
         case .disarmed: "The watchdog is disarmed, because no protected domain is left."
         case .leaseEnded: "The lease has ended. The lease holder freezes the protected domains."
         case .ordered(let session): "This server gives up the protected machines of its session \(session)."
-        case .frozen(let domains): "The freeze is complete (protected domains: \(domains)). Only an answer of the master ends it."
-        case .thawed: "The master has renewed the lease. The protected domains run again."
+        case .frozen(let domains): "The freeze is complete (protected domains: \(domains)). It ends when the master or the storage is back."
+        case .thawed: "The lease is renewed. The protected domains run again."
+        case .thawedByHand: "Root has asked for a thaw. The lease holder renews the lease itself, until the master or the storage is back."
+        case .fenceSeen: "The master has begun to fence this server. Only an answer of the master can thaw the protected domains."
+        case .slotsReplaced: "The slots are new, or a copy of the former ones. They renew no lease until the master has answered."
         case .awaitsReset: "Writes of the frozen domains may still reach the storage. The watchdog resets this server unless they end."
         case .rebooting: "The pool has given the machines of this server to other servers. This server reboots now."
         case .leftArmed: "The lease holder ends, and the watchdog stays armed. A new lease holder must start before the lease ends."

@@ -13,6 +13,8 @@ package struct HolderFolder: Hashable, Sendable {
     }
 
     var socket: String { "\(path)/socket" }
+    /// For `ovm agent thaw`. It gets each status, and any message on it asks for a thaw.
+    var thawSocket: String { "\(path)/thaw" }
     var state: String { "\(path)/state" }
     /// Exists while the watchdog is armed. The scripts of the package look for it.
     var armedMark: String { "\(path)/armed" }

@@ -18,8 +18,8 @@ package struct SlotAccess: SlotPort {
         await run { () throws(SlotFault) in try device.read(place, count: count, of: pool) }
     }
 
-    package func write(_ order: SlotOrder, at place: SlotPlace, slot: Int) async {
-        _ = await run { () throws(SlotFault) in try device.write(order, place: place, slot: slot) }
+    package func write(_ order: SlotOrder, at place: SlotPlace, slot: Int) async -> Bool {
+        await run { () throws(SlotFault) in try device.write(order, place: place, slot: slot) } != nil
     }
 
     /// Nil after a failure. The holder logs the reason, because it meets the same one.

@@ -1,6 +1,7 @@
 import Glibc
 package import Leases
 package import PoolModel
+import ServerEnvironment
 
 /// The reason why the slots cannot be used.
 package enum SlotFault: Error, Hashable, Sendable, CustomStringConvertible {
@@ -11,6 +12,8 @@ package enum SlotFault: Error, Hashable, Sendable, CustomStringConvertible {
     /// No holder has written here yet.
     case unused
     case system(code: Int32)
+    /// The NFS server has answered with this status.
+    case refused(status: UInt32)
 
     package var description: String {
         switch self {
@@ -18,6 +21,7 @@ package enum SlotFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .foreignData: "it has foreign data in its first \(SlotLayout.size / 1_024) KiB"
         case .unused: "no server has written there yet"
         case .system(let code): String(cString: strerror(code))
+        case .refused(let status): "the NFS server answers with the error \(status)"
         }
     }
 }
@@ -27,40 +31,73 @@ package enum SlotFault: Error, Hashable, Sendable, CustomStringConvertible {
 /// Each call opens the place again, and checks that it is the pool's. So no beat lands in the folder below a mount point.
 package struct SlotDevice: Sendable {
     private let isReachable: @Sendable () -> Bool
+    private let readMounts: @Sendable () -> String
     private let signer: SlotSigner
 
     /// - Parameters:
     ///   - secret: returns a secret that all servers of the pool have, and nobody else. Nil if it cannot be read now.
     ///   - isReachable: false makes a call fail. A simulated host cuts its storage in this way.
-    package init(secret: @escaping @Sendable () -> [UInt8]?, isReachable: @escaping @Sendable () -> Bool = { true }) {
+    ///   - mounts: returns the text of /proc/self/mounts.
+    package init(
+        secret: @escaping @Sendable () -> [UInt8]?, isReachable: @escaping @Sendable () -> Bool = { true },
+        mounts: (@Sendable () -> String)? = nil
+    ) {
+        readMounts = mounts ?? { SystemFile.text("/proc/self/mounts") ?? "" }
         signer = SlotSigner(readSecret: secret)
         self.isReachable = isReachable
     }
 
     /// Writes a beat, then reads the order block. The first beat makes the file, and writes the label.
-    package func beat(_ beat: Beat, place: SlotPlace, slot: Int) throws(SlotFault) -> SlotOrder? {
+    package func beat(_ beat: Beat, place: SlotPlace, slot: Int) throws(SlotFault) -> SlotFindings {
         let area = try open(place, of: beat.owner.pool, O_RDWR | O_CREAT)
         if try area.pool() != beat.owner.pool { try claim(area, at: place, for: beat.owner.pool) }
+        let former = try area.read(2 * SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))
+        // An intent that somebody has erased must not look like the order block before it. A beat is no order, and no two are equal.
+        if Self.isZero(former.dropFirst(SlotLayout.blockSize)) { try area.write(beat.block, at: SlotLayout.offset(ofOrder: slot)) }
         try area.write(signer.block(of: beat, slot: slot), at: SlotLayout.offset(ofSlot: slot))
-        return signer.order(in: try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofOrder: slot))[...], slot: slot, after: beat)
+        return try findings(after: beat, slot: slot, former: SlotContent(block: former.prefix(SlotLayout.blockSize)), in: area)
     }
 
-    /// Reads the first `count` slots at once, 8 KiB for each. The result has one element for each slot number.
+    /// Writes an appeal, then reads the order block. On NFS it uses a connection of its own, which passes the bar.
+    package func appeal(_ beat: Beat, place: SlotPlace, slot: Int) throws(SlotFault) -> SlotFindings {
+        guard let address = NFSAddress(of: place.path, mounts: readMounts()) else {
+            return try appeal(beat, slot: slot, in: open(place, of: beat.owner.pool, O_RDWR))
+        }
+        if address.version == .three { return try appeal(beat, slot: slot, in: NFS3File(address)) }
+        return try appeal(beat, slot: slot, in: NFS4File(address, client: "ovm appeal \(beat.boot)", attempt: beat.counter))
+    }
+
+    private func appeal(_ beat: Beat, slot: Int, in area: some SlotFile) throws(SlotFault) -> SlotFindings {
+        let former = SlotContent(block: try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))[...])
+        guard case .beat(let found) = former, found.owner == beat.owner else { throw .foreignData }
+        try area.write(beat.block, at: SlotLayout.offset(ofAppeal: slot))
+        return try findings(after: beat, slot: slot, former: former, in: area)
+    }
+
+    private func findings(after beat: Beat, slot: Int, former: SlotContent, in area: some SlotFile) throws(SlotFault) -> SlotFindings {
+        let block = try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofOrder: slot))[...]
+        let order = signer.order(in: block, slot: slot, after: beat)
+        return SlotFindings(of: beat, file: try area.number(), former: former, orderMark: SlotLayout.mark(of: block), order: order)
+    }
+
+    /// Reads the first `count` slots at once, 12 KiB for each. The result has one element for each slot number.
     package func read(_ place: SlotPlace, count: Int, of pool: PoolID) throws(SlotFault) -> [SlotContent] {
         let bytes = try open(place, of: pool, O_RDONLY).read(SlotLayout.offset(ofSlot: count), at: 0)
         let label = bytes.prefix(SlotLayout.blockSize)
         guard SlotLayout.pool(ofLabel: label) == pool else { throw Self.isZero(label) ? .unused : .foreignData }
         let blocks = (0..<count).map { bytes[SlotLayout.offset(ofSlot: $0)..<SlotLayout.offset(ofOrder: $0)] }
-        return signer.contents(of: blocks.map { Self.isZero($0) ? nil : $0 })
+        return signer.contents(of: blocks.map { Self.isZero($0) ? nil : $0 }).enumerated().map { slot, content in
+            let appeal = bytes[SlotLayout.offset(ofAppeal: slot)...].prefix(SlotLayout.blockSize)
+            return Self.isZero(appeal) ? content : content.including(appeal: SlotLayout.mark(of: appeal))
+        }
     }
 
-    /// Writes an order for the holder whose beat is in the slot. Writes nothing if the slot has no beat.
+    /// Writes an order for the holder whose beat is in the slot.
     package func write(_ order: SlotOrder, place: SlotPlace, slot: Int) throws(SlotFault) {
         let area = try open(place, of: order.owner.pool, O_RDWR)
         guard try area.pool() == order.owner.pool else { throw .foreignData }
         let beat = try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))
-        guard let block = signer.block(of: order, slot: slot, answering: beat[...]) else { return }
-        try area.write(block, at: SlotLayout.offset(ofOrder: slot))
+        try area.write(signer.block(of: order, slot: slot, answering: beat[...]), at: SlotLayout.offset(ofOrder: slot))
     }
 
     /// Labels an area that has only zeros. In a repository that the pool has taken over, it also takes the slots of the former owner.
@@ -103,8 +140,16 @@ package struct SlotDevice: Sendable {
     }
 }
 
+/// The open file or device with the slots. No cache lies between a call and the storage.
+protocol SlotFile {
+    /// The inode of a file, or 0 for a device.
+    func number() throws(SlotFault) -> UInt64
+    func read(_ count: Int, at offset: Int) throws(SlotFault) -> [UInt8]
+    func write(_ block: [UInt8], at offset: Int) throws(SlotFault)
+}
+
 /// An open file or block device with direct I/O.
-private final class SlotArea {
+private final class SlotArea: SlotFile {
     let descriptor: Int32
 
     init(in folder: Int32, _ name: String, _ flags: Int32) throws(SlotFault) {
@@ -115,6 +160,12 @@ private final class SlotArea {
     deinit { if descriptor >= 0 { close(descriptor) } }
 
     var size: Int { lseek(descriptor, 0, SEEK_END) }
+
+    func number() throws(SlotFault) -> UInt64 {
+        var status = stat()
+        guard fstat(descriptor, &status) == 0 else { throw .system(code: errno) }
+        return status.st_mode & S_IFMT == S_IFREG ? UInt64(status.st_ino) : 0
+    }
 
     func pool() throws(SlotFault) -> PoolID? { SlotLayout.pool(ofLabel: try read(SlotLayout.blockSize, at: 0)[...]) }
 

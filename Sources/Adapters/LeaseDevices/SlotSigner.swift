@@ -29,11 +29,11 @@ final class SlotSigner: Sendable {
         }
     }
 
-    /// Returns the block of an order for the holder that has written `beatBlock`. Nil if that is no beat.
+    /// Returns the block of an order for the holder that has written `beatBlock`. It has no signature if that is no beat.
     ///
     /// A holder that is cut off or removed has not got the pool's new key. So the order has the key of the beat, if that is known.
-    func block(of order: SlotOrder, slot: Int, answering beatBlock: ArraySlice<UInt8>) -> [UInt8]? {
-        guard case .beat(let beat) = SlotContent(block: beatBlock) else { return nil }
+    func block(of order: SlotOrder, slot: Int, answering beatBlock: ArraySlice<UInt8>) -> [UInt8] {
+        guard case .beat(let beat) = SlotContent(block: beatBlock) else { return order.block }
         let keys = keys()
         let key = keys.first { Self.isSigned(beatBlock, for: "\(slot)", with: $0) } ?? keys.first
         return Self.signed(order.block, for: Self.context(ofOrderAfter: beat, slot: slot), with: key)

@@ -16,6 +16,7 @@ extension WirePeerFrame.OneOf_Kind {
                     $0.boot = WireUuid(request.boot)
                     $0.terms = request.terms
                     $0.isEnded = request.isEnded
+                    $0.lastBeat = request.lastBeat
                 })
         case .answer(let number): self = .leaseAnswer(number)
         case .slotsWanted(let number, let terms, let orders):
@@ -37,7 +38,9 @@ extension WirePeerFrame.OneOf_Kind {
 
 extension WireLeaseRequest {
     var model: LeaseMessage {
-        .request(LeaseRequest(number: number, session: SessionNumber(session), boot: boot.model, terms: terms, isEnded: isEnded))
+        .request(
+            LeaseRequest(
+                number: number, session: SessionNumber(session), boot: boot.model, terms: terms, isEnded: isEnded, lastBeat: lastBeat))
     }
 }
 

@@ -9,8 +9,9 @@ extension Agent {
     mutating func keepLeases(_ effects: inout [AgentEffect]) {
         guard !isHalted, dismissedBy == nil else { return }
         let (own, now) = (identity.server, now.monotonic)
-        leases.follow(raft.status, isReadyMaster: raft.isReadyMaster, at: now)
-        leases.ask(as: own, at: now, &effects)
+        leases.follow(raft.status, isReadyMaster: raft.isReadyMaster, settings.raft, at: now)
+        let voters = raft.configuration.voters
+        leases.ask(as: own, voters: voters, at: now, &effects)
         leases.answer(state, as: own, at: now, &effects)
         if leases.grants.needsRound, raft.isReadyMaster {
             let token = requests.makeToken()

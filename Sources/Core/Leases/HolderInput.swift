@@ -52,11 +52,35 @@ package enum HostAnswer: Hashable, Sendable {
     case writes(UnfinishedWrites)
 }
 
+/// The findings of a holder around the write of a beat or an appeal.
+package struct SlotFindings: Hashable, Sendable {
+    /// The number of the file with the slots (its inode). A copy of the file usually has another one.
+    package let file: UInt64
+    /// The counter of the beat that the slot had before the write. Nil unless this holder wrote that beat, in this boot.
+    package let formerCounter: UInt64?
+    /// `SlotLayout.mark` of the order block, from a read after the write.
+    package let orderMark: UInt64
+    /// The signed order in that block.
+    package let order: SlotOrder?
+
+    /// - Parameter former: the content of the slot before `beat` was written.
+    package init(of beat: Beat, file: UInt64, former: SlotContent, orderMark: UInt64, order: SlotOrder?) {
+        self.file = file
+        self.orderMark = orderMark
+        self.order = order
+        if case .beat(let found) = former, found.owner == beat.owner, found.boot == beat.boot {
+            formerCounter = found.counter
+        } else {
+            formerCounter = nil
+        }
+    }
+}
+
 package enum BeatResult: Hashable, Sendable {
     /// The write or the read failed.
     case failed
-    /// The beat is on the storage. A read after it found this order.
-    case written(order: SlotOrder?)
+    /// The block is on the storage.
+    case written(SlotFindings)
 }
 
 package enum HolderInput: Hashable, Sendable {
@@ -67,6 +91,9 @@ package enum HolderInput: Hashable, Sendable {
     case agentConnected
     case hostAnswered(HostAnswer)
     case beatEnded(BeatResult)
+    case appealEnded(BeatResult)
+    /// Root has run `ovm agent thaw`, and vouches that no other server runs the frozen machines.
+    case thawByHand
     /// Both are true until this input comes.
     case hostRead(hasWatchdog: Bool, hasGuestNetwork: Bool)
     /// The process must end (SIGTERM). The holder disarms the watchdog if no protected domain is left.
@@ -81,6 +108,11 @@ package enum HolderNotice: Hashable, Sendable {
     case ordered(SessionNumber)
     case frozen(domains: Int)
     case thawed
+    case thawedByHand
+    /// The order block has changed during the freeze, so the master may have fenced this server.
+    case fenceSeen
+    /// The slots are new, or a copy or an older state of those that the holder has written to.
+    case slotsReplaced
     /// The freeze is not complete, so the holder lets the watchdog reset the server.
     case awaitsReset
     case rebooting
@@ -96,6 +128,8 @@ package enum HolderEffect: Hashable, Sendable {
     case call(HostCall)
     /// Write the beat, then read the order block, and give `.beatEnded`. This may take for ever, and the holder must go on meanwhile.
     case beat(Beat, place: SlotPlace, slot: Int)
+    /// The same with the appeal block, and `.appealEnded`. It must pass the bar if the storage allows that, and not wait behind a beat.
+    case appeal(Beat, place: SlotPlace, slot: Int)
     /// Send this to the agent, if one is connected. It may be lost.
     case tell(HolderStatus)
     case notice(HolderNotice)

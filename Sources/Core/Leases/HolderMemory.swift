@@ -30,6 +30,11 @@ package struct HolderMemory: Hashable, Sendable {
     /// Whether this freeze has stopped a domain or a job, and Domain-0 may still hold its writes.
     var mayHoldWrites = false
     var beatCounter: UInt64 = 0
+    var slots = SlotMemory()
+    /// True from the end of the lease until a beat or the master renews it. Beats may hang long after the storage is back.
+    var isAppealing = false
+    /// The holder renews the lease by itself, until the master or the storage has decided.
+    var isThawedByHand = false
 
     /// The state at a boot.
     package init() {}
@@ -50,6 +55,9 @@ package struct HolderMemory: Hashable, Sendable {
         }
         writer.add(stoppedDomains.count)
         for domain in stoppedDomains { writer.add(UInt64(domain)) }
+        slots.write(to: &writer)
+        writer.add(isAppealing)
+        writer.add(isThawedByHand)
         return writer.bytes
     }
 
@@ -72,6 +80,11 @@ package struct HolderMemory: Hashable, Sendable {
         pauses = reader.list { Pauses(domain: UInt32($0.number(upTo: Int(UInt32.max))), count: $0.number(upTo: 255)) }
         // The holder of an earlier version has saved no more.
         if !reader.isAtEnd { stoppedDomains = reader.list { UInt32($0.number(upTo: Int(UInt32.max))) } }
+        if !reader.isAtEnd {
+            slots = SlotMemory(from: &reader)
+            isAppealing = reader.flag()
+            isThawedByHand = reader.flag()
+        }
         guard reader.isSound else { return nil }
     }
 }

@@ -78,7 +78,7 @@ package struct HolderStatus: Hashable, Sendable {
     package var isLeaseValid = false
     /// Whether a protected domain that existed before this status may be unpaused: the lease is valid, and both timers guard it.
     package var mayRun = false
-    /// True from the end of the lease until the holder has taken its last pause back. Only an answer of the master thaws.
+    /// True from the end of the lease until the holder has taken its last pause back.
     package var isFrozen = false
     /// Counts the freezes of this boot.
     package var freezeCount: UInt64 = 0
@@ -92,6 +92,10 @@ package struct HolderStatus: Hashable, Sendable {
     /// Whether a beat has succeeded within the last three intervals.
     package var seesSlots = false
     package var hasGuestNetwork = true
+    /// The counter of the last beat that has reached the storage under these terms, or 0.
+    package var lastBeat: UInt64 = 0
+    /// Whether the holder knows of FENCED, of an order, or of the master's intent to fence. It then refuses a thaw by hand.
+    package var hasSeenFence = false
 
     package init(stamp: LeaseTime) { self.stamp = stamp }
 }
@@ -154,6 +158,8 @@ extension HolderStatus {
         writer.add(asOf)
         writer.add(freezeCount)
         for flag in Self.flags { writer.add(self[keyPath: flag]) }
+        writer.add(lastBeat)
+        writer.add(hasSeenFence)
         return writer.bytes
     }
 
@@ -167,6 +173,10 @@ extension HolderStatus {
         asOf = reader.index()
         freezeCount = reader.word()
         for flag in Self.flags { self[keyPath: flag] = reader.flag() }
+        if !reader.isAtEnd {
+            lastBeat = reader.word()
+            hasSeenFence = reader.flag()
+        }
         guard reader.isSound else { return nil }
     }
 }

@@ -209,8 +209,8 @@ struct HostKeeper: Sendable {
         guard retryAt == nil else { return nil }
         if feedsDue > 0 { return .setTimer(UInt32(memory.nextTimer + 1), seconds: UInt32(memory.timing.lease.components.seconds + 1)) }
         guard !memory.mayHoldWrites else { return nil }
-        // The agent needs the storage to destroy the domains.
-        if memory.mayBeBarred, memory.isFenced || protected.isEmpty { return .setBar(false) }
+        // No write is left to hold back. An appeal needs the storage, and so does the agent to destroy the domains.
+        if memory.mayBeBarred { return .setBar(false) }
         // A domain may have lost its protection since it was paused. It still needs the thaw.
         guard memory.pauses.isEmpty, memory.stoppedDomains.isEmpty else { return nil }
         return protected.isEmpty && (isStopping || memory.configuration?.needsLease == false) ? .stopTimer(1) : nil

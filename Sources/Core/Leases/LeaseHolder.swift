@@ -10,7 +10,8 @@ package struct LeaseHolder: Sendable {
     private var digest: UInt64?
     private var confirmed = LogIndex.zero
     private var nextRound: LeaseTime?
-    private var writing: (beat: Beat, began: LeaseTime)?
+    private var writing: (beat: Beat, slot: Int, began: LeaseTime)?
+    private var appealing: (beat: Beat, lastCounter: UInt64, began: LeaseTime)?
     private var lastBeat: LeaseTime?
     /// The last session for which "ended" was tried, and whether it is in the slot.
     private var endedBeat: (session: SessionNumber, isWritten: Bool)?
@@ -49,6 +50,7 @@ package struct LeaseHolder: Sendable {
         if let end = memory.leaseEnd, now.remaining(until: end) <= .zero { endLease(&effects) }
         if let end = barDelay, now.remaining(until: end) <= .zero { barDelay = nil }
         var mustTell = isRound
+        let formerSlots = memory.slots
         switch input {
         case .tick: break
         case .command(let command):
@@ -59,14 +61,20 @@ package struct LeaseHolder: Sendable {
             mustTell = true
         case .hostAnswered(let answer): host.receive(answer, &memory, at: now, &effects)
         case .beatEnded(let result): beatEnded(result, now, &effects)
+        case .appealEnded(let result): appealEnded(result, now, &effects)
+        case .thawByHand: thawByHand(now, &effects)
         case .hostRead(let watchdog, let network):
             hasWatchdog = watchdog
             hasGuestNetwork = network
         case .stop: host.beginStop()
         }
+        if memory.slots.isReplaced, !formerSlots.isReplaced { effects.append(.notice(.slotsReplaced)) }
+        if memory.slots.hasSeenFence, !formerSlots.hasSeenFence { effects.append(.notice(.fenceSeen)) }
         precondition(memory.leaseEnd.map { now.remaining(until: $0) > .zero } ?? true, "a lease outlived its end")
-        let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: writing != nil, at: now, &effects)
+        let isWriting = writing != nil || appealing != nil
+        let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: isWriting, at: now, &effects)
         if action != .exit, let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
+        if action != .exit, isRound, let appeal = nextAppeal(now) { effects.append(appeal) }
         tell(always: mustTell, isRound: isRound, now, &effects)
         if let action { effects.append(action) }
         // The next holder must know all that this one has promised or begun.
@@ -83,10 +91,12 @@ package struct LeaseHolder: Sendable {
     private var isSessionEnded: Bool { memory.ended.map { $0 >= session } ?? false }
     /// Whether the session has ended, and nothing of it can run or write any more.
     private var hasEnded: Bool { isSessionEnded && (!memory.isArmed || host.isSafe(memory)) }
+    private var hasSeenFence: Bool { isSessionEnded || memory.mustReboot || memory.slots.hasSeenFence }
 
     private mutating func endLease(_ effects: inout [HolderEffect]) {
         memory.leaseEnd = nil
         memory.hasOldLease = false
+        memory.isAppealing = true
         if memory.isArmed { effects.append(.notice(.leaseEnded)) }
         host.leaseEnded(&memory)
     }
@@ -94,8 +104,15 @@ package struct LeaseHolder: Sendable {
     /// Nobody fences a server that is released, or whose pool has no leases.
     private mutating func renewWithoutMaster(_ now: LeaseTime) {
         guard let configuration = memory.configuration, !isSessionEnded, !memory.mustReboot else { return }
-        guard memory.isReleased || (configuration.terms == nil && memory.isArmed) else { return }
+        guard memory.isReleased || memory.isThawedByHand || (configuration.terms == nil && memory.isArmed) else { return }
         extend(to: now + memory.timing.lease, at: now)
+    }
+
+    private mutating func thawByHand(_ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        guard memory.isFrozen, memory.leaseEnd == nil, !hasSeenFence else { return }
+        memory.isThawedByHand = true
+        effects.append(.notice(.thawedByHand))
+        renewWithoutMaster(now)
     }
 
     private mutating func extend(to end: LeaseTime, at now: LeaseTime) {
@@ -113,10 +130,11 @@ package struct LeaseHolder: Sendable {
             let end = stamp + memory.timing.lease
             guard answered == session, terms == digest, !isSessionEnded, !memory.mustReboot else { return }
             guard stamp.remaining(until: now) >= .zero, now.remaining(until: end) > .zero else { return }
-            if memory.hasOldLease {
-                memory.leaseEnd = nil
-                memory.hasOldLease = false
-            }
+            if memory.hasOldLease || memory.isThawedByHand { memory.leaseEnd = nil }
+            memory.hasOldLease = false
+            memory.isThawedByHand = false
+            memory.isAppealing = false
+            memory.slots.answered(stamp: stamp)
             extend(to: end, at: now)
         case .check: break
         case .end(let ended): end(ended, &effects)
@@ -147,6 +165,7 @@ package struct LeaseHolder: Sendable {
         if new.terms != old?.terms || new.owner != old?.owner {
             digest = new.terms?.digest
             lastBeat = nil
+            memory.slots = SlotMemory()
             memory.leaseEnd = memory.leaseEnd?.earlier(now + memory.timing.lease)
             memory.hasOldLease = memory.leaseEnd != nil && new.terms != nil
         }
@@ -164,6 +183,8 @@ package struct LeaseHolder: Sendable {
         guard ended >= session, memory.ended.map({ ended > $0 }) ?? true else { return }
         memory.ended = ended
         memory.isReleased = false
+        memory.isThawedByHand = false
+        memory.slots.endAppeals()
         effects.append(.notice(.ordered(ended)))
         guard let leaseEnd = memory.leaseEnd else { return }
         if memory.configuration?.slot != nil, memory.configuration?.terms?.slots != nil { barDelay = leaseEnd }
@@ -183,31 +204,75 @@ package struct LeaseHolder: Sendable {
         } else {
             guard isRound, memory.leaseEnd != nil else { return nil }
         }
-        memory.beatCounter &+= 1
-        let beat = Beat(
-            owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter,
-            terms: digest,
-            logIndex: configuration.logIndex, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+        let beat = makeBeat(configuration, terms: digest)
         precondition(beat.isEnded || memory.leaseEnd != nil, "a beat without a lease")
-        writing = (beat, now)
+        writing = (beat, slot, now)
         return .beat(beat, place: place, slot: slot)
     }
 
+    private mutating func makeBeat(_ configuration: HolderConfiguration, terms: UInt64) -> Beat {
+        memory.beatCounter &+= 1
+        return Beat(
+            owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter,
+            terms: terms, logIndex: configuration.logIndex, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+    }
+
+    private func isCurrent(_ beat: Beat) -> Bool { beat.terms == digest && beat.owner == memory.configuration?.owner }
+
     private mutating func beatEnded(_ result: BeatResult, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
-        guard let (beat, began) = writing else { return }
-        writing = nil
-        guard case .written(let order) = result, beat.terms == digest, beat.owner == memory.configuration?.owner else { return }
+        guard let (beat, slot, began) = writing.take(), case .written(let found) = result, isCurrent(beat) else { return }
         lastBeat = now
         if beat.isEnded {
             endedBeat = (beat.session, true)
             barDelay = nil
         }
-        if let order, order.owner == beat.owner, order.session >= session {
-            if order.isDeclaredDead { memory.mustReboot = true }
-            end(order.session, &effects)
-        } else if memory.leaseEnd != nil, !beat.isEnded {
-            extend(to: began + memory.timing.lease, at: now)
+        if memory.isThawedByHand { checkThawByHand(found, &effects) }
+        memory.slots.wrote(beat, found, at: now)
+        guard !obey(found.order, &effects), memory.leaseEnd != nil, !beat.isEnded, !memory.slots.isReplaced else { return }
+        extend(to: began + memory.timing.lease, at: now)
+        // A beat that has hung says little about the next one.
+        if now.elapsed(since: began) <= LeaseTiming.interval {
+            memory.isAppealing = false
+            memory.isThawedByHand = false
         }
+        if !memory.hasOldLease { memory.slots.renewed(in: slot, found) }
+    }
+
+    /// - Returns: whether the order has ended the session.
+    private mutating func obey(_ order: SlotOrder?, _ effects: inout [HolderEffect]) -> Bool {
+        guard let order, !order.isIntent, order.owner == memory.configuration?.owner, order.session >= session else { return false }
+        if order.isDeclaredDead { memory.mustReboot = true }
+        end(order.session, &effects)
+        return true
+    }
+
+    /// Freezes again if the storage shows that the operator was wrong.
+    private mutating func checkThawByHand(_ found: SlotFindings, _ effects: inout [HolderEffect]) {
+        guard !memory.slots.provesNoFence(found), memory.slots.hasSeenFence else { return }
+        memory.isThawedByHand = false
+        endLease(&effects)
+    }
+
+    // MARK: Appeals
+
+    /// The slot comes from the last beat, because the agent does not see storage that hangs or is barred.
+    private mutating func nextAppeal(_ now: LeaseTime) -> HolderEffect? {
+        guard memory.isAppealing, memory.isArmed, appealing == nil, !hasSeenFence, let slot = memory.slots.appealSlot,
+            let configuration = memory.configuration, let digest, let place = configuration.terms?.slots
+        else { return nil }
+        let beat = makeBeat(configuration, terms: digest)
+        appealing = (beat, memory.slots.lastCounter, now)
+        return .appeal(beat, place: place, slot: slot)
+    }
+
+    private mutating func appealEnded(_ result: BeatResult, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        guard let (beat, counter, began) = appealing.take(), case .written(let found) = result, isCurrent(beat) else { return }
+        // A beat that has landed meanwhile would make these findings look like a copy.
+        guard !obey(found.order, &effects), memory.isAppealing, !hasSeenFence, memory.slots.lastCounter == counter else { return }
+        if memory.isThawedByHand { return checkThawByHand(found, &effects) }
+        let end = began + memory.timing.lease
+        guard memory.slots.provesNoFence(found), now.remaining(until: end) > .zero else { return }
+        extend(to: end, at: now)
     }
 
     // MARK: The agent
@@ -233,10 +298,13 @@ package struct LeaseHolder: Sendable {
         status.isArmed = memory.isArmed
         status.seesSlots = lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } ?? false
         status.hasGuestNetwork = hasGuestNetwork
+        status.hasSeenFence = hasSeenFence
+        status.lastBeat = told?.lastBeat ?? 0
         precondition(!mayRun || (status.isLeaseValid && status.isArmed && !status.isFrozen), "guests may run without a guarded lease")
         precondition(!mayRun || !(status.isEnded || status.mayDestroy), "guests may run in a session that has ended")
         guard always || status != told else { return }
         status.stamp = now
+        status.lastBeat = memory.slots.lastCounter
         told = status
         status.isRequestDue = isRound
         effects.append(.tell(status))

@@ -62,6 +62,7 @@ extension LeaseTerms {
     package var digest: UInt64 {
         var writer = WordWriter()
         writer.add(self)
+        writer.add(SlotLayout.size)
         for constant in [LeaseTiming.slowestTimerCall, LeaseTiming.latestReset, LeaseTiming.settling, timing.wait] {
             writer.add(UInt64(constant.wholeNanoseconds))
         }

@@ -1,14 +1,18 @@
 package import PoolModel
 
-/// The layout of the file or device with the slots: a label, then a slot and an order block for each server.
+/// The layout of the file or device with the slots: a label, then a slot, an order block and an appeal block for each server.
 package enum SlotLayout {
     package static let blockSize = 4_096
     /// The size of the whole area in bytes.
-    package static let size = blockSize * (1 + 2 * PoolLimits.servers)
+    package static let size = blockSize * (1 + 3 * PoolLimits.servers)
 
     /// - Parameter slot: `ServerLease.slot`, below `PoolLimits.servers`.
-    package static func offset(ofSlot slot: Int) -> Int { blockSize * (1 + 2 * slot) }
+    package static func offset(ofSlot slot: Int) -> Int { blockSize * (1 + 3 * slot) }
     package static func offset(ofOrder slot: Int) -> Int { offset(ofSlot: slot) + blockSize }
+    package static func offset(ofAppeal slot: Int) -> Int { offset(ofOrder: slot) + blockSize }
+
+    /// A hash of the fields of any block. It tells whether the block has changed.
+    package static func mark(of block: ArraySlice<UInt8>) -> UInt64 { WordWriter.checksum(block.prefix(signedSize)) }
 
     /// The first block. It tells an operator and other pools who uses the area.
     package static func label(of pool: PoolID) -> [UInt8] { block(kind: .label) { $0.add(pool) } }
@@ -76,6 +80,8 @@ package struct Beat: Hashable, Sendable {
     /// The server has frozen its machines, and never thaws them in `session` or an earlier one. No write of them can arrive any more.
     package let isEnded: Bool
     package let hasGuestNetwork: Bool
+    /// The mark of the appeal block beside the slot. The reader adds it, so an appeal counts as a new beat.
+    fileprivate var appeal: UInt64 = 0
 
     package init(
         owner: SlotOwner, session: SessionNumber, boot: UniqueIdentifier, counter: UInt64, terms: UInt64, logIndex: LogIndex,
@@ -105,6 +111,7 @@ package struct Beat: Hashable, Sendable {
             $0.add(logIndex)
             $0.add(isEnded)
             $0.add(hasGuestNetwork)
+            $0.add(appeal)
         }
     }
 }
@@ -120,11 +127,24 @@ package enum SlotContent: Hashable, Sendable {
 
     package init(block bytes: ArraySlice<UInt8>) {
         let beat = SlotLayout.value(of: bytes, kind: .beat) {
-            Beat(
+            var beat = Beat(
                 owner: $0.owner(), session: $0.session(), boot: $0.identifier(), counter: $0.word(), terms: $0.word(), logIndex: $0.index(),
                 isEnded: $0.flag(), hasGuestNetwork: $0.flag())
+            beat.appeal = $0.word()
+            return beat
         }
         self = beat.map { .beat($0) } ?? (bytes.allSatisfy { $0 == 0 } ? .empty : .damaged(WordWriter.checksum(bytes)))
+    }
+
+    /// The content together with the appeal block beside it. A change of either block changes the result.
+    package func including(appeal mark: UInt64) -> SlotContent {
+        switch self {
+        case .empty: return .empty
+        case .damaged(let hash): return .damaged(hash ^ mark)
+        case .beat(var beat):
+            beat.appeal = mark
+            return .beat(beat)
+        }
     }
 }
 
@@ -134,17 +154,24 @@ package struct SlotOrder: Hashable, Sendable {
     package let session: SessionNumber
     /// An operator has declared the server dead. All its machines may run elsewhere already, so it reboots at once.
     package let isDeclaredDead: Bool
+    /// The master is about to fence the server by time. That ends no session, but no appeal succeeds after it.
+    package let isIntent: Bool
+    /// Differs in each write. So a late write cannot bring back the bytes that the holder has seen before an intent.
+    package var serial: UInt64 = 0
 
-    package init(owner: SlotOwner, session: SessionNumber, isDeclaredDead: Bool = false) {
+    package init(owner: SlotOwner, session: SessionNumber, isDeclaredDead: Bool = false, isIntent: Bool = false) {
         self.owner = owner
         self.session = session
         self.isDeclaredDead = isDeclaredDead
+        self.isIntent = isIntent
     }
 
     /// Nil for an empty, torn or foreign block. To miss an order is safe: the master then waits for the end of the lease.
     package init?(block bytes: ArraySlice<UInt8>) {
         let order = SlotLayout.value(of: bytes, kind: .order) {
-            SlotOrder(owner: $0.owner(), session: $0.session(), isDeclaredDead: $0.flag())
+            var order = SlotOrder(owner: $0.owner(), session: $0.session(), isDeclaredDead: $0.flag(), isIntent: $0.flag())
+            order.serial = $0.word()
+            return order
         }
         guard let order else { return nil }
         self = order
@@ -155,6 +182,8 @@ package struct SlotOrder: Hashable, Sendable {
             $0.add(owner)
             $0.add(session)
             $0.add(isDeclaredDead)
+            $0.add(isIntent)
+            $0.add(serial)
         }
     }
 }

@@ -31,10 +31,12 @@ extension VirtualMachine {
         return (step, task)
     }
 
-    /// Shuts a running machine down, because its server goes down. The pool starts it again as soon as a server can take it.
-    package func stopUntilRestart(_ awaited: AwaitedStart, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
+    /// Shuts a running machine down, because its server cannot keep it. The pool starts it again as soon as a server can take it.
+    package func stopUntilRestart(
+        _ awaited: AwaitedStart, _ mode: ShutdownMode = .askThenDestroy(after: PoolLimits.restartTimeout), task: TaskID,
+        _ servers: ServerDirectory
+    ) -> MachineStep {
         var step = MachineStep(self, servers)
-        let mode = ShutdownMode.askThenDestroy(after: PoolLimits.restartTimeout)
         step.order(.stop(mode, savedState: nil), .stop, task)
         step.machine.placement?.order?.thenAwaited = awaited
         step.note(.machineStopping, mode.announcement(of: .stop, name, on: step.server.name))

@@ -44,6 +44,8 @@ package enum LeaseRenewal: String, Hashable, Sendable, CaseIterable {
     case master
     /// The server is alive. Its agent is down, or the master does not reach it.
     case storage
+    /// The server reports beats that the master does not find. One of the two has a copy of the slots, so no time frees its machines.
+    case otherStorage = "other-storage"
     case none
 }
 

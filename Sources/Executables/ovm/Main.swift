@@ -53,5 +53,5 @@ struct PoolCommand: AsyncParsableCommand {
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent", abstract: "Run this server's agent, or shut down its guests.",
-        subcommands: [AgentRunCommand.self, AgentSetAddressCommand.self, AgentStopGuestsCommand.self])
+        subcommands: [AgentRunCommand.self, AgentSetAddressCommand.self, AgentStopGuestsCommand.self, AgentThawCommand.self])
 }

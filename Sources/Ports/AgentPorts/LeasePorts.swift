@@ -19,6 +19,12 @@ package protocol SlotPort: Sendable {
     /// - Returns: the contents by the number of the slot. Nil if the storage has failed, or the area is missing or belongs to another pool.
     func read(_ place: SlotPlace, count: Int) async -> [SlotContent]?
 
-    /// Writes an order beside a slot. The caller does not learn of a failure, because it repeats the order anyway.
-    func write(_ order: SlotOrder, at place: SlotPlace, slot: Int) async
+    /// Writes an order beside a slot. Returns whether the storage has taken it.
+    func write(_ order: SlotOrder, at place: SlotPlace, slot: Int) async -> Bool
+}
+
+/// The way of the holder's appeals through the bar.
+package enum BarPass {
+    /// The bar lets packets with this mark pass (SO_MARK). Only root can set a mark.
+    package static let mark: UInt32 = 0x6F76_6D00
 }

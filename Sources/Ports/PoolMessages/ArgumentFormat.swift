@@ -46,6 +46,7 @@ enum ArgumentFormat: Sendable {
         "renewal": .vocabulary([
             "both": "renews its lease through the master and on the storage", "master": "renews its lease only through the master",
             "storage": "renews its lease only on the storage", "none": "does not renew its lease",
+            "other-storage": "uses other slots than the master",
         ]),
         "console": .vocabulary(["text": "text console", "log": "console log"]),
         "noun": .vocabulary([

@@ -1,5 +1,6 @@
 import AgentCore
 import AgentPorts
+import Leases
 import PoolModel
 import PoolStateMachine
 
@@ -50,7 +51,10 @@ enum OutsideCall: Sendable {
             guard let power = ports.power else { return .power(.rebootFailed(cause: "This agent cannot reboot its server.")) }
             return await power.reboot().map { .power(.rebootFailed(cause: $0)) }
         case .readSlots(let read):
-            for placed in read.orders { await ports.slots?.write(placed.order, at: read.place, slot: placed.slot) }
+            for placed in read.orders {
+                let isWritten = await ports.slots?.write(placed.order, at: read.place, slot: placed.slot) ?? false
+                if placed.order.isIntent, !isWritten { return .slotsRead(number: read.number, nil) }
+            }
             return .slotsRead(number: read.number, await ports.slots?.read(read.place, count: read.count))
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):

@@ -58,7 +58,7 @@ package final class PoolSimulation {
     /// Runs faults and work for the time in the settings, then repairs everything and checks that the pool recovers.
     package func run() -> SimulationReport {
         scheduleWork()
-        advance(milliseconds: settings.seconds * 1_000)
+        if settings.protection == .pairs { FaultPair(pool: self).play() } else { advance(milliseconds: settings.seconds * 1_000) }
         if report.violations.isEmpty { recover() }
         report.simulatedNanoseconds = now
         report.finalDigest = WirePoolCoding().digest(of: ComparedState(checks.reference))

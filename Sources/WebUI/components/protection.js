@@ -11,6 +11,7 @@ const RENEWALS = {
   both: "renewed through the master and on the storage",
   master: "renewed only through the master",
   storage: "renewed only on the storage",
+  "other-storage": "renewed on other storage than the master reads",
   none: "not renewed",
 };
 

@@ -12,9 +12,9 @@ wrong=0
 while IFS='|' read -r expected options meaning; do
   expected=${expected// /}
   [[ -n $expected && $expected != \#* ]] || continue
-  # Only the whole model has enough states to repay the time of the optimiser.
+  # Only the two whole models have enough states to repay the time of the optimiser.
   optimise=-O0
-  [[ $expected == fails || -n ${options// /} ]] || optimise=-O1
+  [[ ! ${options// /} =~ ^(-DAPPEAL)?$ ]] || optimise=-O1
   # shellcheck disable=SC2086
   spin $options -a fencing.pml >/dev/null
   gcc $optimise -DSAFETY -DNOREDUCE -DBFS -w -o pan pan.c

@@ -15,11 +15,18 @@
  *   4 the lease counts from the answer      5 a server that gave its machines up thaws them     6 a slot thaws a frozen machine
  *   7 the others do not look at the slots   8 a new master does not wait                        9 they trust an old look at the slots
  *  10 the server calls itself frozen while a write is unfinished
- * `spin -DCALM=N -a`, 1 to 5: nothing stalls, but there are outages; the machine must survive them (last part of this file).
- *   There must fail: CALM=1 with BREAK=11 (no slots), CALM=3 with 12 (destroy instead of freeze) and 13 (no bar).
+ * `spin -DAPPEAL -a` has appeals instead of orders, with late writes, an erased intent and a copied share. There must fail:
+ *  14 the master reads the slot before it writes its intent     15 a late write or an erasure restores the order block
+ *  16 the server notes the order block without a lease          17 a late beat overwrites the appeal
+ *  18 the server trusts a copy                                  19 the bar is lifted for the appeal
+ * `spin -DCALM=N -a`, 1 to 6: nothing stalls, but there are outages; the machine must survive them (last part of this file).
+ *   There must fail: CALM=1 with BREAK=11 (no slots), CALM=3 with 12 (destroy instead of freeze) and 13 (no bar), CALM=6 with 20 (no appeal).
  * `spin -DWATCHDOG -DD=4 -DR=1 -a`: the bound R itself. There BREAK=1 to 4 must fail. */
 #ifndef BREAK
 #define BREAK 0
+#endif
+#ifndef APPEAL
+#define APPEAL 0
 #endif
 #ifndef CALM
 #define CALM 0
@@ -67,14 +74,18 @@ byte net = D, slot = D;                    /* what is left of the lease: by the 
 byte over;                                 /* ticks since the lease's end */
 byte request, requestAge;                  /* 0 none, 1 sent, 2 answered */
 byte beat, beatAge;                        /* 0 none, 1 being written, 2 written */
+byte appeal, appealAge;                    /* the same for an appeal */
+bool copied;                               /* it has mounted a copy of the storage */
 bool given;                                /* it has read the order, and gives its machines up for good */
 bool stuck, barred;                        /* a write of the machine waits for the storage; Domain-0 must not send it */
 byte slip;                                 /* ticks until the server's clock may lose a tick again */
 
 /* the storage */
 bool fresh, order, ended;                  /* a beat that the others have not read; "end your session"; "I have" */
+bool changed;                              /* the order block differs from what the server has noted */
 
 /* the others */
+bool intent;                               /* after T, the master has written its intent to fence */
 byte sinceAnswer, sinceBeat;               /* counted up to T */
 bool quiet, proposed;                      /* a read after T found no new beat; FENCED is in the master's log */
 
@@ -87,11 +98,12 @@ inline more(x, most) { x = (x < most -> x + 1 : most) }
 inline tick() {
   more(sinceAnswer, T); more(sinceBeat, T);
   if
-  :: slip == 0 && !CALM -> slip = D + R + 1                 /* the server's clock loses this tick */
+  :: slip == 0 && !CALM && !APPEAL -> slip = D + R + 1                 /* the server's clock loses this tick */
   :: true ->
      less(slip); less(net); less(slot);
      requestAge = (request > 0 && requestAge < D -> requestAge + 1 : requestAge);
      beatAge = (beat > 0 && beatAge < D -> beatAge + 1 : beatAge);
+     appealAge = (appeal > 0 && appealAge < D -> appealAge + 1 : appealAge);
      over = (lease || safe -> 0 : over + 1);
      if :: over > R -> machine = GONE :: else fi            /* the watchdog */
   fi
@@ -100,7 +112,7 @@ inline tick() {
 /* the lease by the network: it counts from the request, not from the answer */
 inline ask()    { if :: request == 0 -> request = 1 :: else fi }
 inline answer() { if :: request == 1 && !fenced && (!proposed || BREAK == 2) ->
-                        request = 2; if :: BREAK != 3 -> sinceAnswer = 0; quiet = false :: else fi
+                        request = 2; if :: BREAK != 3 -> sinceAnswer = 0; quiet = false; intent = false :: else fi
                   :: else fi }
 inline hear()   { if :: request == 2 ->
                         net = (BREAK == 4 -> D : (D - requestAge > net -> D - requestAge : net));
@@ -111,15 +123,28 @@ inline lose()   { request = 0; requestAge = 0 }
 
 /* the lease by the storage: write a beat, then look for an order */
 inline write()  { if :: machine == RUNS && beat == 0 && BREAK != 11 -> beat = 1 :: else fi }
-inline land()   { if :: beat == 1 -> beat = 2; fresh = true :: else fi }
+inline land()   { if :: beat == 1 -> beat = 2; fresh = fresh || !copied :: else fi }
 inline read()   { if :: beat == 2 ->
                         if :: order -> given = true; machine = FROZEN
-                           :: !order && (machine == RUNS && lease || BREAK == 6) && D - beatAge > slot ->
+                           :: !order && !copied && (machine == RUNS && lease || BREAK == 6) && D - beatAge > slot ->
                               slot = D - beatAge; machine = RUNS; barred = false
                            :: else fi;
+                        if :: !copied && (lease || BREAK == 16) -> changed = false :: else fi;
                         beat = 0; beatAge = 0
                   :: else fi }
 inline report() { if :: given && safe -> ended = true :: else fi }
+
+/* the way back without a master: write an appeal past the bar, then look whether the order block has changed */
+inline plead()  { if :: appeal == 0 && BREAK != 20 -> appeal = 1; barred = barred && BREAK != 19 :: else fi }
+inline lodge()  { if :: appeal == 1 -> appeal = 2; fresh = fresh || !copied :: else fi }
+inline decide() { if :: appeal == 2 ->
+                        if :: (copied -> BREAK == 18 : !changed) && D - appealAge > slot ->
+                              slot = D - appealAge; machine = RUNS; barred = false
+                           :: else fi;
+                        appeal = 0; appealAge = 0
+                  :: else fi }
+inline spoil()  { changed = BREAK != 15 }                   /* a late write of any master, or an erasure */
+inline resend() { fresh = fresh && !(BREAK == 17 && appeal == 2) }   /* Domain-0 sends an old beat again */
 
 /* the end of the lease: pause the machine, and keep its unfinished writes from the storage */
 inline freeze() { if :: machine == RUNS && !lease -> machine = (BREAK == 12 -> GONE : FROZEN) :: else fi }
@@ -131,13 +156,14 @@ inline hang()   { if :: machine == RUNS -> stuck = true :: else fi }
 inline arrive() { if :: stuck && !barred -> stuck = false; assert(!fenced) :: else fi }
 
 /* the others */
-inline look()   { if :: fresh -> fresh = false; sinceBeat = 0; quiet = false
-                     :: !fresh && sinceBeat == T && (sinceAnswer == T || BREAK == 9) -> quiet = true
+inline look()   { if :: fresh -> fresh = false; sinceBeat = 0; quiet = false; intent = false
+                     :: !fresh && sinceBeat == T && (sinceAnswer == T || BREAK == 9) && (intent || !APPEAL || BREAK == 14) -> quiet = true
                      :: else fi }
+inline intend() { if :: sinceAnswer == T && sinceBeat == T -> intent = true; changed = true :: else fi }
 inline command() { order = !order }                         /* an old master may overwrite it at any time */
-inline fence()  { if :: ended || sinceAnswer == T && (quiet || BREAK == 7) -> proposed = true :: else fi }
+inline fence()  { if :: ended || sinceAnswer == T && (quiet || BREAK == 7) && (intent || !APPEAL) -> proposed = true :: else fi }
 inline commit() { if :: proposed -> fenced = true :: else fi }
-inline elect()  { sinceAnswer = (BREAK == 8 -> T : 0); quiet = false;
+inline elect()  { sinceAnswer = (BREAK == 8 -> T : 0); quiet = false; intent = false;
                   if :: proposed = false :: true fi }       /* the new master's log has FENCED, or has not */
 
 #if CALM == 0
@@ -150,7 +176,9 @@ active proctype pool() {
        :: true -> ask()    :: true -> answer() :: true -> hear() :: true -> lose()
        :: true -> write()  :: true -> land()   :: true -> read()
        :: true -> freeze() :: true -> bar()    :: true -> obey() :: true -> hang() :: true -> arrive()
-       :: true -> report() :: true -> look()   :: true -> command() :: true -> fence() :: true -> commit() :: !fenced -> elect()
+       :: true -> report() :: true -> look()   :: !APPEAL -> command() :: true -> fence() :: true -> commit() :: !fenced -> elect()
+       :: APPEAL -> plead()  :: APPEAL -> lodge()  :: APPEAL -> decide() :: APPEAL -> intend()
+       :: APPEAL -> spoil()  :: APPEAL -> resend() :: APPEAL && beat == 0 && appeal == 0 -> copied = true
        fi;
        assert(!(machine == RUNS && fenced))
      }
@@ -158,25 +186,29 @@ active proctype pool() {
 }
 #else
 /* Outages of any length, again and again. 1: the network, for everybody. 2: the storage, for everybody.
- * 3: both, for everybody. 4: the network, for this server only. 5: both, for this server only. */
-bool lan = true, san = true;
+ * 3: both, for everybody. 4: the network, for this server only. 5: both, for this server only.
+ * 6: the storage, for everybody, in a pool without a master. */
+bool lan = CALM != 6, san = true;
 byte cut;                                  /* ticks for which the server has been without both */
-#define everybody (CALM <= 3)
+#define everybody (CALM <= 3 || CALM == 6)
 
 active proctype pool() {
   do
   :: machine == GONE -> break
   :: else -> atomic {
-       if :: CALM != 2 && lan -> lan = false :: CALM != 2 && !lan -> lan = true; if :: everybody -> elect() :: else fi :: true fi;
-       if :: CALM == 2 || CALM == 3 || CALM == 5 -> san = !san :: true fi;
+       if :: CALM != 2 && lan -> lan = false
+          :: CALM != 2 && CALM != 6 && !lan -> lan = true; if :: everybody -> elect() :: else fi :: true fi;
+       if :: CALM == 2 || CALM == 3 || CALM >= 5 -> san = !san :: true fi;
        if :: lan -> ask(); answer(); hear() :: else -> lose() fi;
        if :: san -> write(); land(); read(); arrive() :: else -> hang() fi;
        if :: san || !everybody -> look() :: else fi;
        freeze(); bar();
+       if :: san && APPEAL && machine == FROZEN -> plead(); lodge(); decide() :: else fi;
        if :: lan || !everybody -> fence(); commit() :: else fi;
        tick();
        assert(!(machine == RUNS && fenced));
        if :: CALM == 5 -> cut = (lan || san -> 0 : cut + 1); assert(fenced || cut <= T + 1)   /* it is restarted in time */
+          :: CALM == 6 -> assert(machine == RUNS || machine == FROZEN && !san)                /* the freeze ends with its cause */
           :: CALM == 3 -> assert(machine == RUNS || machine == FROZEN && !lan)                /* frozen at worst */
           :: else      -> assert(machine == RUNS)                                             /* nothing happens to it */
        fi

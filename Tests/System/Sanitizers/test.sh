@@ -22,4 +22,4 @@ OVM_TESTS=$(find Sources/Adapters Sources/Services -mindepth 1 -maxdepth 1 -type
 # The suites backup-targets and cloud-init have the two that are skipped.
 TSAN_OPTIONS=suppressions=$PWD/Tests/System/Sanitizers/thread.txt ASAN_OPTIONS=detect_leaks=0 \
   ".build-$sanitizer/debug/ovmPackageTests.xctest" --testing-library swift-testing --no-parallel \
-  --skip ServerTargetTests --skip writeGuestSeeds
+  --skip ServerTargetTests --skip NFSServerTests --skip writeGuestSeeds

@@ -3,10 +3,10 @@
 #
 #   fencing.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
 #
-# The parts, by default all: holder network storage everybody both stall power orderly all-off. LEASE is normal, patient or 20s.
+# The parts, by default all: holder network storage alone everybody both stall power orderly all-off. LEASE is normal, patient or 20s.
 # The guests write numbered blocks all the while. After each part, the blocks of each disk must form one chain (Guest/init).
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="holder network storage everybody both stall power orderly all-off"
+parts=${*:2} all_parts="holder network storage alone everybody both stall power orderly all-off"
 servers="1 2 3 4" members="1 2 3" nas=4 machines="one two"
 # At full speed, the beats and heartbeats of four emulated servers alone need more than two cores.
 export SYSTEMD=1 DOM0_MEMORY=512 SLOWDOWN=${SLOWDOWN:-3}
@@ -149,6 +149,27 @@ if wants storage; then
     [ "$(logged $victim "lease has ended")" = "$before" ]; settles; unharmed'
 fi
 
+if wants alone; then
+  victim=$(place one)
+  # is_held: the machine is frozen, and the bar holds its last write.
+  is_held() { in_dom0 -$victim "[[ \$(state one) == *p* ]] && grep -qv ' 0$' /sys/block/loop*/inflight"; }
+  needs "no master, no storage: frozen" '
+    remember
+    for id in $(others $victim); do in_dom0 -$id "systemctl stop ovm-agent"; done
+    links cut $nas $members; idle $long; is_held'
+  needs "  the storage alone thaws" '
+    before=$(logged $victim "run again"); links heal $nas $members; from=$SECONDS
+    until_true 120 "[ \$(logged $victim \"run again\") -gt $before ]"; took=$(since $from)
+    server=$victim; counts_on one >/dev/null; echo "after $took s"'
+  needs "  root thaws by hand" '
+    links cut $nas $victim; idle $long; is_held
+    in_dom0 -$victim "ovm agent thaw --yes xen$victim && [[ \$(state one) != *p* ]]"
+    links heal $nas $victim'
+  needs "  no machine was started again" '
+    for id in $(others $victim); do start_agent $id; done
+    settles; unharmed'
+fi
+
 if wants everybody; then
   needs "all without network: frozen, thawed" '
     remember; victim=$(place one); before=$(logged $victim "run again")
@@ -166,6 +187,8 @@ if wants both; then
   needs "  the bar holds its last write" '
     in_dom0 -$victim "grep -qv \" 0$\" /sys/block/loop*/inflight"
     links heal $victim $nas; in_dom0 -$victim "until_true $PATIENCE ping -c 1 10.77.0.$nas"; idle 30; chains'
+  needs "  no appeal and no command thaws" '
+    in_dom0 -$victim "! ovm agent thaw --yes xen$victim && [[ \$(state one) == *p* ]]"'
   needs "  the server reboots and returns" './boot.sh join $victim; goes_off $victim; returns $victim'
 fi
 

@@ -7446,6 +7446,8 @@ nonisolated struct WireLeaseRequest: Sendable {
 
   var isEnded: Bool = false
 
+  var lastBeat: UInt64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -24214,7 +24216,7 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireLeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}session\0\u{1}boot\0\u{1}terms\0\u{3}is_ended\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}session\0\u{1}boot\0\u{1}terms\0\u{3}is_ended\0\u{3}last_beat\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24227,6 +24229,7 @@ nonisolated extension WireLeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeSingularMessageField(value: &self._boot) }()
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self.terms) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isEnded) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.lastBeat) }()
       default: break
       }
     }
@@ -24252,6 +24255,9 @@ nonisolated extension WireLeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isEnded != false {
       try visitor.visitSingularBoolField(value: self.isEnded, fieldNumber: 5)
     }
+    if self.lastBeat != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastBeat, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24261,6 +24267,7 @@ nonisolated extension WireLeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs._boot != rhs._boot {return false}
     if lhs.terms != rhs.terms {return false}
     if lhs.isEnded != rhs.isEnded {return false}
+    if lhs.lastBeat != rhs.lastBeat {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

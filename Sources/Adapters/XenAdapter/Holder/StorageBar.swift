@@ -1,3 +1,4 @@
+import AgentPorts
 import Glibc
 
 /// Keeps Domain-0 from sending to its storage: an nftables chain at the egress hook of each device that has an address.
@@ -67,6 +68,7 @@ final class StorageBar {
             chain device\(number) {
               type filter hook egress device "\(device)" priority 0; policy \(policy);
               meta protocol arp accept
+              meta mark \(BarPass.mark) accept
               meta l4proto { 1, 58 } accept
               tcp sport { \(ports) } accept
               tcp dport { \(ports) } accept

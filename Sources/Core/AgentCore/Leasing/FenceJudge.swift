@@ -12,6 +12,8 @@ struct FenceJudge: Sendable {
         var fenced: [(server: ServerID, session: SessionNumber, cause: FenceCause)] = []
         /// The judge needs a read of the slots that begins at this instant or later.
         var readSince: MonotonicInstant?
+        /// The intents that this read must write first.
+        var intents: [PlacedOrder] = []
         /// The next instant at which a wait ends.
         var next: MonotonicInstant?
         var notices: [Message] = []
@@ -24,16 +26,16 @@ struct FenceJudge: Sendable {
         var answeredAt: MonotonicInstant
         /// Whether the server's silence is news. That of a server which was off before is not.
         var wasAlive: Bool
-        /// The start of the silence for which the master waits longer.
-        var delayedSilence: MonotonicInstant?
+        var wasAnswered = false
+        /// The start of the silence for which the master waits longer, and the instant from which the usual wait counts then.
+        var delay: (silence: MonotonicInstant, end: MonotonicInstant)?
         /// The start of the silence for which the master has logged that it cannot fence.
         var reportedSilence: MonotonicInstant?
         /// Whether the server has reported that it has ended this session.
         var isEnded = false
     }
 
-    /// The further wait if more than a third of the servers fall silent within `massWindow`.
-    static let massDelay: Duration = .seconds(60)
+    /// The wait is longer if more than a third of the servers fall silent within this time.
     private static let massWindow: Duration = .seconds(10)
     /// After this time without a renewal, a server counts as silent.
     private static let silence: Duration = .seconds(3)
@@ -62,6 +64,7 @@ struct FenceJudge: Sendable {
         guard !request.isEnded, !watch.isEnded, server.lease.order == nil, request.terms == terms.digest else { return false }
         watch.answeredAt = now
         watch.wasAlive = true
+        watch.wasAnswered = true
         return true
     }
 
@@ -87,7 +90,9 @@ struct FenceJudge: Sendable {
 
     // MARK: Fencing
 
-    mutating func judge(_ state: PoolState, _ terms: LeaseTerms, _ slots: SlotWatch, _ own: AgentIdentity, at now: MonotonicInstant)
+    mutating func judge(
+        _ state: PoolState, _ terms: LeaseTerms, _ slots: SlotWatch, _ faults: CommonFaults, _ own: AgentIdentity, at now: MonotonicInstant
+    )
         -> Verdict
     {
         let active = state.activeServers
@@ -104,8 +109,12 @@ struct FenceJudge: Sendable {
             watches[server.id] = watch
         }
         var verdict = Verdict()
-        let delayed = delayMassSilence(among: servers, of: active.count, slots, at: now).compactMap { state.servers[$0]?.name }
-        if !delayed.isEmpty { verdict.notices.append(.fencingDelayed(servers: delayed, seconds: Self.massDelay.components.seconds)) }
+        let delayed =
+            delayMassSilence(among: servers, of: active.count, slots, at: now) + delay(servers, after: faults, terms, slots, at: now)
+        if !delayed.isEmpty {
+            let names = delayed.compactMap { state.servers[$0]?.name }
+            verdict.notices.append(.fencingDelayed(servers: names, seconds: CommonFaults.patience.components.seconds))
+        }
         for server in servers where watches[server.id]?.isEnded == true || hasLapsed(server, own, state, terms, slots, at: now, &verdict) {
             verdict.fenced.append(
                 (server.id, server.session, server.lease.order ?? (server.maintenance.isGoingDown ? .shutDown : .leaseEnded)))
@@ -120,7 +129,8 @@ struct FenceJudge: Sendable {
     ) -> Bool {
         guard let watch = watches[server.id] else { return false }
         let silentSince = lastRenewal(of: server, watch, slots)
-        let end = max(graceEnd, silentSince + terms.timing.wait + (watch.delayedSilence == silentSince ? Self.massDelay : .zero))
+        let start = max(silentSince, watch.delay.flatMap { $0.silence == silentSince ? $0.end : nil } ?? silentSince)
+        let end = max(graceEnd, (server.lease.order == .requested ? silentSince : start) + terms.timing.wait)
         guard now >= end else {
             verdict.next = min(verdict.next ?? end, end)
             return false
@@ -128,13 +138,35 @@ struct FenceJudge: Sendable {
         precondition(now - watch.answeredAt >= terms.timing.wait, "a lease counts as ended before the wait after its last answer")
         guard server.lease.order != nil || !state.protectedMachines(on: server.id).isEmpty else { return false }
         guard let place = terms.slots else { return true }
-        if slots.hasRead(since: end), Self.isWritten(slots.content(of: server.lease.slot), by: server, own) { return true }
+        if let slot = server.lease.slot, Self.sharesSlots(server, own, state, slots, at: now) {
+            if slots.hasRead(afterIntentFor: slot, since: end) { return true }
+            // An intent that waits for the storage would land when that is back, and keep the server from its thaw.
+            if slots.isReadable(at: now) {
+                let intent = SlotOrder(owner: own.slotOwner(server.id), session: server.session, isIntent: true)
+                verdict.intents.append(PlacedOrder(slot: slot, order: intent))
+            }
+        }
         verdict.readSince = max(verdict.readSince ?? end, end)
         if now - end >= Self.silence, watch.reportedSilence != silentSince {
             watches[server.id]?.reportedSilence = silentSince
             verdict.notices.append(.fencingNeedsSlots(server: server.name, path: place.path))
         }
         return false
+    }
+
+    /// Whether the server and this master use the same slots, and neither of them has a copy.
+    private static func sharesSlots(
+        _ server: Server, _ own: AgentIdentity, _ state: PoolState, _ slots: SlotWatch, at now: MonotonicInstant
+    )
+        -> Bool
+    {
+        guard isWritten(slots.content(of: server.lease.slot), by: server, own), !slots.elsewhere.contains(server.id),
+            server.lease.renewal != .otherStorage
+        else { return false }
+        // If the master misses the beats of all others, the copy may be its own. The server would never see an intent there.
+        let others = state.activeServers.filter { $0.id != own.server && $0.isSessionOpen && $0.isReachable }
+        return !others.contains { slots.elsewhere.contains($0.id) }
+            || others.contains { other in slots.lastBeat(in: other.lease.slot).map { now - $0 < silence } ?? false }
     }
 
     /// Whether the slot shows that the server writes to this storage. If its beats go to other storage, an unchanged slot proves nothing.
@@ -153,6 +185,27 @@ struct FenceJudge: Sendable {
         max(watch.answeredAt, slots.lastPossibleBeat(in: server.lease.slot) ?? watch.answeredAt)
     }
 
+    /// Makes the wait longer for servers that have not returned from a common fault.
+    private mutating func delay(
+        _ servers: [Server], after faults: CommonFaults, _ terms: LeaseTerms, _ slots: SlotWatch, at now: MonotonicInstant
+    )
+        -> [ServerID]
+    {
+        var delayed: [ServerID] = []
+        for server in servers {
+            guard let watch = watches[server.id] else { continue }
+            let since = lastRenewal(of: server, watch, slots)
+            // A second election must not end the delay, so the last beat counts too.
+            let lastBeat = slots.lastPossibleBeat(in: server.lease.slot)
+            let signs = [since, watch.wasAnswered ? since : lastBeat ?? since]
+            guard now - since >= Self.silence, let end = signs.compactMap({ faults.end(explaining: $0, lease: terms.timing.lease) }).max()
+            else { continue }
+            if watch.delay?.silence != since { delayed.append(server.id) }
+            watches[server.id]?.delay = (since, max(end + CommonFaults.patience, watch.delay?.end ?? end))
+        }
+        return delayed
+    }
+
     /// Makes the wait longer for servers that fell silent together. It stays longer when some of them return, because the ports of a switch
     /// return one by one.
     private mutating func delayMassSilence(among servers: [Server], of count: Int, _ slots: SlotWatch, at now: MonotonicInstant)
@@ -169,8 +222,8 @@ struct FenceJudge: Sendable {
         for first in silent {
             let together = silent.filter { $0.since >= first.since && $0.since - first.since <= Self.massWindow }
             guard together.count * 3 > count else { continue }
-            for server in together where watches[server.id]?.delayedSilence != server.since {
-                watches[server.id]?.delayedSilence = server.since
+            for server in together where watches[server.id]?.delay?.silence != server.since {
+                watches[server.id]?.delay = (server.since, server.since + CommonFaults.patience)
                 delayed.append(server.id)
             }
         }

@@ -39,7 +39,9 @@ struct LeaseAsker: Sendable {
         isDue = false
         guard let status, let terms = status.terms else { return nil }
         lastNumber &+= 1
-        let request = LeaseRequest(number: lastNumber, session: status.session, boot: boot, terms: terms.digest, isEnded: status.isEnded)
+        let request = LeaseRequest(
+            number: lastNumber, session: status.session, boot: boot, terms: terms.digest, isEnded: status.isEnded, lastBeat: status.lastBeat
+        )
         open = open.suffix(Self.mostOpen - 1) + [(request, status.stamp, receivers())]
         return request
     }

@@ -31,6 +31,7 @@ struct LeaseKeeper: Sendable {
     var grants = LeaseGrants()
     private var asker: LeaseAsker
     private var slots: SlotWatch
+    private var faults = CommonFaults()
     private var office: Office?
     private var raftStatus: RaftStatus?
     /// Whether a look is due before `nextDeadline`.
@@ -45,9 +46,10 @@ struct LeaseKeeper: Sendable {
     }
 
     /// Follows Raft. The master takes office when it has applied the first entry of its term. Earlier requests wait for that.
-    mutating func follow(_ status: RaftStatus, isReadyMaster: Bool, at now: MonotonicInstant) {
+    mutating func follow(_ status: RaftStatus, isReadyMaster: Bool, _ settings: RaftSettings, at now: MonotonicInstant) {
         if status != raftStatus {
             raftStatus = status
+            faults.follow(hasLeader: status.leader != nil, election: settings.electionTimeoutMost, at: now)
             office = nil
             grants = LeaseGrants()
             if status.leader != nil { asker.askSoon() }
@@ -67,10 +69,13 @@ struct LeaseKeeper: Sendable {
 
     mutating func connected(to peer: ServerID) { if peer == raftStatus?.leader { asker.askSoon() } }
 
-    mutating func ask(as own: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+    mutating func ask(as own: ServerID, voters: [ServerID], at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
         let leader = raftStatus?.leader
         guard let request = asker.takeRequest(for: leader.map { [$0] } ?? []), let leader else { return }
         send(.request(request), to: leader, as: own, at: now, &effects)
+        guard leader == own, request.lastBeat > 0 else { return }
+        // The next master must know the beats of this one, which may have a copy of the slots.
+        for voter in voters where voter != own { effects.append(.send(.lease(.request(request)), to: voter)) }
     }
 
     private mutating func send(
@@ -82,6 +87,7 @@ struct LeaseKeeper: Sendable {
     mutating func receive(_ message: LeaseMessage, from sender: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
         switch message {
         case .request(let request):
+            slots.reported(request, by: sender, at: now)
             guard raftStatus?.role == .leader else { return }
             grants.add(request, of: sender)
             office?.review.requested(by: sender, at: now)
@@ -131,15 +137,16 @@ struct LeaseKeeper: Sendable {
         isDue = false
         nextDeadline = nil
         slots.follow(terms)
+        faults.follow(lastRead: pass.isVoter ? slots.lastReadEnd : nil)
         guard let terms else { return proposals }
         let count = state.servers.values.reduce(0) { max($0, ($1.lease.slot ?? -1) + 1) }
         var demand = SlotWatch.Demand(isSeen: terms.slots?.isSeen(in: pass.facts) ?? false, isVoter: pass.isVoter, count: count)
-        if let verdict = office?.judge.judge(state, terms, slots, pass.identity, at: now) {
+        if let verdict = office?.judge.judge(state, terms, slots, faults, pass.identity, at: now) {
             proposals.fences = verdict.fenced.map { ($0.server, .lease(server: $0.server, session: $0.session, .fenced($0.cause))) }
             effects += verdict.notices.map { .notice(.warning, $0) }
             nextDeadline = verdict.next
             demand.since = verdict.readSince
-            demand.orders = orders(state, pass) + evictions(from: count, state, pass)
+            demand.orders = orders(state, pass) + evictions(from: count, state, pass) + verdict.intents
             demand.helpers = state.activeServers.filter { server in
                 server.id != pass.identity.server && server.isSessionOpen && server.isReachable
                     && terms.slots?.isSeen(in: server.facts) == true
@@ -147,22 +154,23 @@ struct LeaseKeeper: Sendable {
         }
         if let reviewedAt = office?.reviewedAt, now - reviewedAt >= LeaseTiming.interval {
             office?.reviewedAt = now
-            proposals.reports = office?.review.commands(state, terms, slots, at: now) ?? []
+            proposals.reports = office?.review.commands(state, terms, slots, faults, at: now) ?? []
         }
         if let next = slots.keep(demand, at: now, &effects) { nextDeadline = min(nextDeadline ?? next, next) }
         return proposals
     }
 
-    /// The orders for the servers that must give up their machines, and still write beats. A former master may overwrite an order, so
-    /// the master repeats it with each read.
+    /// The orders for the servers that must give up their machines, or have lost them. A former master may overwrite an order, so the
+    /// master repeats it with each read. A server that was declared dead may only be frozen, and would otherwise thaw by an appeal.
     private func orders(_ state: PoolState, _ pass: Pass) -> [PlacedOrder] {
         state.activeServers.compactMap { server in
-            guard server.lease.order != nil || server.death != nil, let slot = server.lease.slot else { return nil }
-            let owner = pass.identity.slotOwner(server.id)
-            guard case .beat(let beat) = slots.content(of: slot), beat.owner == owner, !beat.isEnded, let last = slots.lastBeat(in: slot),
-                pass.now - last < LeaseTiming.interval * 3
+            guard let slot = server.lease.slot, case .beat(let beat) = slots.content(of: slot), beat.owner.server == server.id,
+                !beat.isEnded
             else { return nil }
-            return PlacedOrder(slot: slot, order: SlotOrder(owner: owner, session: server.session, isDeclaredDead: server.death != nil))
+            let isBeating = slots.lastBeat(in: slot).map { pass.now - $0 < LeaseTiming.interval * 3 } ?? false
+            guard server.death != nil || server.lease.fence != nil || server.lease.order != nil && isBeating else { return nil }
+            let order = SlotOrder(owner: pass.identity.slotOwner(server.id), session: server.session, isDeclaredDead: server.death != nil)
+            return PlacedOrder(slot: slot, order: order)
         }
     }
 

@@ -22,13 +22,17 @@ package struct LeaseRequest: Hashable, Sendable {
     package let terms: UInt64
     /// The holder has ended the session. The server then asks for FENCED, and not for a lease.
     package let isEnded: Bool
+    /// `HolderStatus.lastBeat`. If the slot lacks this beat, the server writes to other storage than the receiver reads.
+    package let lastBeat: UInt64
 
-    package init(number: UInt64, session: SessionNumber, boot: UniqueIdentifier, terms: UInt64, isEnded: Bool = false) {
+    package init(number: UInt64, session: SessionNumber, boot: UniqueIdentifier, terms: UInt64, isEnded: Bool = false, lastBeat: UInt64 = 0)
+    {
         self.number = number
         self.session = session
         self.boot = boot
         self.terms = terms
         self.isEnded = isEnded
+        self.lastBeat = lastBeat
     }
 }
 
@@ -36,7 +40,7 @@ package struct LeaseRequest: Hashable, Sendable {
 package struct PlacedOrder: Hashable, Sendable {
     /// Below `PoolLimits.servers`.
     package let slot: Int
-    package let order: SlotOrder
+    package internal(set) var order: SlotOrder
 
     package init(slot: Int, order: SlotOrder) {
         self.slot = slot
@@ -44,7 +48,7 @@ package struct PlacedOrder: Hashable, Sendable {
     }
 }
 
-/// One visit of the slots: write the orders, then read the slots. An order that cannot be written does not prevent the read.
+/// One visit of the slots: write the orders, then read the slots. The visit fails if an intent cannot be written.
 package struct SlotRead: Hashable, Sendable {
     package let number: UInt64
     package let place: SlotPlace

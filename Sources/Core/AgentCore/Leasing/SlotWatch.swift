@@ -41,14 +41,20 @@ struct SlotWatch: Sendable {
     private var nextNumber: UInt64
     private var seen: [Int: Seen] = [:]
     private var firstReadEnd: MonotonicInstant?
-    /// The latest start of a read that has succeeded.
-    private var newestReadStart: MonotonicInstant?
+    /// The end of the newest read that has succeeded. Before the first one, the time of the first attempt.
+    private(set) var lastReadEnd: MonotonicInstant?
+    /// For each slot, the latest start of a visit that has written an intent and then read the slots.
+    private var intents: [Int: MonotonicInstant] = [:]
+    /// The newest request of each server, with the time of its arrival.
+    private var reports: [ServerID: (request: LeaseRequest, at: MonotonicInstant)] = [:]
+    /// The servers that have reported a beat which a later read did not find. They or this server have a copy of the slots.
+    private(set) var elsewhere: Set<ServerID> = []
     private var lastAttempt: MonotonicInstant?
     /// There is only one read at a time, because a read may hang for minutes.
-    private var underWay: (number: UInt64, began: MonotonicInstant, errand: Errand?)?
+    private var underWay: (number: UInt64, began: MonotonicInstant, orders: [PlacedOrder], errand: Errand?)?
     private var hasFailed = false
     private var errand: Errand?
-    private var asked: [(number: UInt64, server: ServerID, at: MonotonicInstant)] = []
+    private var asked: [(number: UInt64, server: ServerID, at: MonotonicInstant, orders: [PlacedOrder])] = []
     private var helper: (server: ServerID, hasAnswered: Bool)?
 
     /// - Parameter firstNumber: random, so that an answer to an earlier run of this agent is not accepted.
@@ -71,6 +77,7 @@ struct SlotWatch: Sendable {
         let isRegular = lastAttempt.map { now - $0 >= Self.interval } ?? true
         let isUrgent = demand.since.map { since in lastAttempt.map { $0 < since } ?? true } ?? false
         let isDue = demand.isVoter && isRegular || isUrgent
+        if isDue, lastReadEnd == nil { lastReadEnd = now }
         let isStuck = underWay.map { now - $0.began >= Self.interval } ?? false
         if isDue, !demand.isSeen || hasFailed || isStuck {
             lastAttempt = now
@@ -79,9 +86,10 @@ struct SlotWatch: Sendable {
         if isDue || errand != nil, demand.isSeen, underWay == nil {
             lastAttempt = now
             let number = makeNumber()
-            let orders = errand?.orders ?? demand.orders
+            var orders = errand?.orders ?? demand.orders
+            for index in orders.indices { orders[index].order.serial = number }
             effects.append(.readSlots(SlotRead(number: number, place: place, count: demand.count, orders: orders)))
-            underWay = (number, now, errand)
+            underWay = (number, now, orders, errand)
             errand = nil
         }
         guard demand.isVoter, let next = lastAttempt.map({ $0 + Self.interval }), next > now else { return nil }
@@ -94,7 +102,7 @@ struct SlotWatch: Sendable {
         guard let server = next ?? demand.helpers.first else { return }
         helper = (server, false)
         let number = makeNumber()
-        asked = asked.suffix(Self.mostAsked - 1) + [(number, server, now)]
+        asked = asked.suffix(Self.mostAsked - 1) + [(number, server, now, demand.orders)]
         effects.append(.send(.lease(.slotsWanted(number: number, terms: terms.since, orders: demand.orders)), to: server))
     }
 
@@ -114,7 +122,7 @@ struct SlotWatch: Sendable {
         underWay = nil
         hasFailed = contents == nil
         guard let contents else { return }
-        note(contents, began: read.began, at: now)
+        note(contents, after: read.orders, began: read.began, at: now)
         if let errand = read.errand { effects.append(.send(.lease(.slotsRead(number: errand.number, contents)), to: errand.master)) }
     }
 
@@ -122,18 +130,36 @@ struct SlotWatch: Sendable {
     mutating func told(_ number: UInt64, _ contents: [SlotContent], by server: ServerID, at now: MonotonicInstant) {
         guard let position = asked.firstIndex(where: { $0.number == number && $0.server == server }) else { return }
         helper = (server, true)
-        note(contents, began: asked.remove(at: position).at, at: now)
+        let request = asked.remove(at: position)
+        note(contents, after: request.orders, began: request.at, at: now)
+    }
+
+    /// Takes the last beat that a server names in its request. A late request cannot take a newer beat back.
+    mutating func reported(_ request: LeaseRequest, by server: ServerID, at now: MonotonicInstant) {
+        guard request.lastBeat > 0, request.terms == terms?.digest else { return }
+        if let known = reports[server]?.request, known.boot == request.boot, known.lastBeat >= request.lastBeat { return }
+        reports[server] = (request, now)
     }
 
     /// Any difference counts as a beat: also a torn block, a block of another generation, and an older read that arrives late. So a
     /// read that ends before a slot only makes the wait longer.
-    private mutating func note(_ contents: [SlotContent], began: MonotonicInstant, at now: MonotonicInstant) {
+    private mutating func note(_ contents: [SlotContent], after orders: [PlacedOrder], began: MonotonicInstant, at now: MonotonicInstant) {
         for slot in 0..<PoolLimits.servers {
             let found = slot < contents.count ? contents[slot] : .empty
             if found != content(of: slot) { seen[slot] = Seen(content: found, changedAt: now) }
         }
         if firstReadEnd == nil { firstReadEnd = now }
-        newestReadStart = max(newestReadStart ?? began, began)
+        lastReadEnd = now
+        for placed in orders where placed.order.isIntent { intents[placed.slot] = max(intents[placed.slot] ?? began, began) }
+        for case .beat(let beat) in contents {
+            let server = beat.owner.server
+            guard let report = reports[server] else { continue }
+            if beat.boot != report.request.boot || beat.counter >= report.request.lastBeat {
+                elsewhere.remove(server)
+            } else if report.at < began {
+                elsewhere.insert(server)
+            }
+        }
     }
 
     // MARK: Queries
@@ -146,6 +172,9 @@ struct SlotWatch: Sendable {
     /// The end of the last read that found the slot changed. Nil if no change was seen.
     func lastBeat(in slot: Int?) -> MonotonicInstant? { lastPossibleBeat(in: slot).flatMap { $0 == firstReadEnd ? nil : $0 } }
 
-    /// Whether a read has succeeded that began at this instant or later.
-    func hasRead(since instant: MonotonicInstant) -> Bool { newestReadStart.map { $0 >= instant } ?? false }
+    /// Whether a visit has written an intent beside this slot and then read it, and began at this instant or later.
+    func hasRead(afterIntentFor slot: Int, since instant: MonotonicInstant) -> Bool { intents[slot].map { $0 >= instant } ?? false }
+
+    /// Whether a read has succeeded just now.
+    func isReadable(at now: MonotonicInstant) -> Bool { lastReadEnd.map { now - $0 < CommonFaults.shortest } ?? false }
 }

@@ -8,6 +8,7 @@ extension Message {
     package static let alertAuthorityEnds = Message(code: "alert-authority-ends")
     package static let alertDeliveryFails = Message(code: "alert-delivery-fails")
     package static let alertIsOver = Message(code: "alert-is-over")
+    package static let alertLeaseOnOtherStorage = Message(code: "alert-lease-on-other-storage")
     package static let alertLeaseWithoutMaster = Message(code: "alert-lease-without-master")
     package static let alertLeaseWithoutStorage = Message(code: "alert-lease-without-storage")
     package static let alertLoginIncomplete = Message(code: "alert-login-incomplete")

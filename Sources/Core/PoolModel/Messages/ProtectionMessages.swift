@@ -13,6 +13,7 @@ extension Message {
     package static let holderWithoutWatchdog = Message(code: "holder-without-watchdog")
     package static let leaseLengthChanged = Message(code: "lease-length-changed")
     package static let leaseLengthOutOfRange = Message(code: "lease-length-out-of-range")
+    package static let machineLostRepository = Message(code: "machine-lost-repository")
     package static let machinesNowProtected = Message(code: "machines-now-protected")
     package static let nothingToFence = Message(code: "nothing-to-fence")
     package static let protectedServerLost = Message(code: "protected-server-lost")

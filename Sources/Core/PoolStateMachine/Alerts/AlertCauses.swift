@@ -110,10 +110,14 @@ package struct AlertCauses {
                     && (slots.isSeen(in: server.facts) || !state.protectedMachines(on: server.id).isEmpty)
             }.map(\.name).sorted()
         }
-        return [LeaseRenewal.master, .storage].compactMap { way in
+        return [LeaseRenewal.master, .storage, .otherStorage].compactMap { way in
             let all = names(renewingBy: way)
             guard !all.isEmpty else { return nil }
             let (shown, rest) = (Array(all.prefix(Self.mostNames)), max(0, all.count - Self.mostNames))
+            if way == .otherStorage {
+                let message = Message.alertLeaseOnOtherStorage(servers: shown, rest: rest, path: slots.path)
+                return AlertFinding("lease/\(way.rawValue)", .critical, message, extent: all.count, hold: .seconds(10))
+            }
             let message: Message =
                 way == .master
                 ? .alertLeaseWithoutStorage(count: all.count, servers: shown, rest: rest)

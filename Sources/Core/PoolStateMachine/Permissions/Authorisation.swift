@@ -75,7 +75,7 @@ enum Authorisation {
             case .raiseFormat, .replaceAuthority, .recoverPool: return true
             case .lease(_, _, .renewal), .lease(_, _, .ordered), .lease(_, _, .fenced): return true
             // Machines leave a server that has lost their repository.
-            case .machine(.numbered, .migrate): return state.leaseTerms != nil
+            case .machine(.numbered, .migrate), .machine(.numbered, .stop(.destroy)): return state.leaseTerms != nil
             case .backup(.runPlan), .backup(.begin): return true
             case .maintain(.advance), .maintain(.giveUp): return true
             case .machine(.numbered, .snapshot(.advance)): return true

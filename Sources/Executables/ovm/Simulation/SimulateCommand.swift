@@ -36,7 +36,11 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: "How long to apply load and faults, in simulated seconds (1 to 3600).")
     var seconds = 20
 
-    @Option(help: "Whether the pools protect their virtual machines. With `mixed`, those of the even seeds do.")
+    @Option(
+        help: """
+            Whether the pools protect their virtual machines. With `mixed`, those of the even seeds do. With `pairs`, each run has only \
+            two overlapping faults that must do no harm, and then a power cut.
+            """)
     var protection = SimulatedProtection.mixed
 
     @Flag(help: "Also move the disks of writing guests, and migrate machines with their local disks.")

@@ -57,12 +57,12 @@ enum AgentWords {
         agent version on this server.
         """,
         .fencingDelayed: """
-        Many servers fell silent together. The cause may be a switch, so the master waits {seconds} seconds longer before it \
+        A fault has hit many servers. The cause may be a switch or the storage, so the master waits {seconds} seconds longer before it \
         fences {servers:and}.
         """,
         .fencingNeedsSlots: """
         Server {server} is silent, but the master cannot fence it, because no server finds its last beat in {path}. The storage is \
-        away, or the slots were deleted or damaged. Only the return of the same slots helps. If you have seen that the server is off, \
+        away, or the slots were deleted, damaged or copied. Only the return of the same slots helps. If you have seen that the server is off, \
         run `ovm server declare-dead {server}`.
         """,
         .formatTooNew: """

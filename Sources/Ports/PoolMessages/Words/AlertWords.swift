@@ -24,6 +24,10 @@ enum AlertWords {
         """,
         .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
         .alertIsOver: "Alert {alert} ({kind}) is over.",
+        .alertLeaseOnOtherStorage: """
+        The master does not find the beats of {servers}{rest? and {rest} more} in {path}. A server has mounted a copy of that storage. \
+        The pool cannot restart the machines of these servers after a failure. => Mount the same storage on all servers.
+        """,
         .alertLeaseWithoutMaster: """
         {count>1?These servers renew their leases|This server renews its lease} only on the storage: {servers}{rest? and {rest} more}. A \
         fault of the storage would freeze the protected machines there. => Check the connection to the master, and the journal of the \

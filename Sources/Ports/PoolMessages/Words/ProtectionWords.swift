@@ -35,6 +35,7 @@ enum ProtectionWords {
         """,
         .leaseLengthChanged: "The length of a lease was changed from {former} ms to {milliseconds} ms.",
         .leaseLengthOutOfRange: "A lease lasts 3 to 60 seconds. => Choose a length in this range, or the profile fast, normal or patient.",
+        .machineLostRepository: "Server {server} has lost the repository of virtual machine {vm}. The machine restarts on another server.",
         .machinesNowProtected: "Server {server} has confirmed the protection of {count} virtual machine{count=1?|s}.",
         .nothingToFence: """
         Server {server} has no protected virtual machines, so fencing would free none. => If the server is off, [run `ovm server \

@@ -29,6 +29,7 @@ package enum ProtectionText {
         let ways = [
             "both": "renewed through the master and on the storage", "master": "renewed only through the master",
             "storage": "renewed only on the storage", "none": "not renewed",
+            "other-storage": "renewed on other storage than the master reads",
         ]
         let parts = [QuantityText.count(lease.protectedMachines, "protected machine"), lease.renewal.map { ways[$0] ?? $0 }]
         return parts.compactMap { $0 }.joined(separator: ", ")

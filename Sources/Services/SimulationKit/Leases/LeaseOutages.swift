@@ -51,6 +51,7 @@ struct LeaseOutages {
         guard pool.settings.hasHolders else { return }
         leases.paths.canBar = random.happens(850_000)
         leases.paths.failsAtOnce = random.happens(300_000)
+        leases.paths.appealsPassBar = random.happens(800_000)
         // The outages need machines to hit. Clients do not know these names, but rules and migrations still reach the machines.
         for number in 0..<pool.settings.servers {
             let definition = pool.definition("protected\(number)")
@@ -115,7 +116,14 @@ struct LeaseOutages {
         let half = everybody.filter { $0 == victim.id || random.happens(400_000) }
         let groups = [[victim.id], [victim.id], [victim.id], [victim.id], half, everybody]
         pool.report.counts.partitions += 1
-        leases.cut(choices[random.below(choices.count)], of: groups[random.below(groups.count)], milliseconds: milliseconds)
+        let networks = choices[random.below(choices.count)]
+        for server in groups[random.below(groups.count)] {
+            // A fault may end later for one server, and for its management network.
+            let delay = random.happens(300_000) ? random.below(milliseconds + 1) : 0
+            leases.cut(networks, of: [server], milliseconds: milliseconds)
+            guard delay > 0 else { continue }
+            leases.cut(random.happens(500_000) ? networks : .management, of: [server], milliseconds: milliseconds + delay)
+        }
     }
 
     /// An operator fences a server, or changes the protection of a machine or the use of slots.
@@ -135,6 +143,13 @@ extension SimulationSettings {
     ///
     /// Two of three such runs have fewer faults and requests. A pool that loses its master every few seconds never fences a server.
     var adapted: SimulationSettings {
+        if protection == .pairs {
+            var own = self
+            own.faults = .none
+            own.workload.requestMilliseconds = 0
+            own.leaseMilliseconds = LeaseProfile.normal.milliseconds
+            return own
+        }
         guard hasHolders, faults.leases.outageMilliseconds > 0 else { return self }
         var own = self
         own.faults.clockDriftMillionths = LeaseTiming.driftMillionths

@@ -6,6 +6,8 @@ package enum SimulatedProtection: String, Hashable, Sendable, CaseIterable {
     case on
     /// On for the even seeds.
     case mixed
+    /// On, with one pair of faults that must do no harm, and then a power cut. There are no other faults.
+    case pairs
 }
 
 /// The connections of a server that can fail separately.
@@ -63,6 +65,8 @@ package enum LeaseMutation: String, Hashable, Sendable, CaseIterable {
     case leaseFromAnswer
     /// The agents read the slots from a cache.
     case cachedSlots
+    /// The writes of the master to the order blocks are lost.
+    case lostIntent
     /// The bar holds no write back.
     case noBar
     /// The watchdog never resets a server.
@@ -93,5 +97,5 @@ package struct TimelineEntry: Hashable, Sendable {
 }
 
 extension SimulationSettings {
-    var hasHolders: Bool { protection == .on || protection == .mixed && seed.isMultiple(of: 2) }
+    var hasHolders: Bool { protection == .on || protection == .pairs || protection == .mixed && seed.isMultiple(of: 2) }
 }

@@ -160,6 +160,9 @@ final class SimulatedHolder {
         case .beat(let beat, let place, let slot):
             let life = life
             leases.slots.write(beat, to: slot, at: place, from: server) { if self.life == life { self.give(.beatEnded($0)) } }
+        case .appeal(let beat, let place, let slot):
+            let life = life
+            leases.slots.appeal(beat, to: slot, at: place, from: server) { if self.life == life { self.give(.appealEnded($0)) } }
         case .tell(let told):
             status = told
             if connectedAgent == server.run { leases.give(.holderReported(told), toAgentOf: server, after: Self.latency) }

@@ -18,6 +18,8 @@ final class SimulatedPaths {
     private var guestWrites: [ServerID: [DomainOwnership]] = [:]
     /// False for Fibre Channel, where the bar has no effect.
     var canBar = true
+    /// Whether an appeal has a connection of its own, as on NFS. Otherwise it waits behind the bar, as on iSCSI.
+    var appealsPassBar = true
     /// Whether I/O fails when the storage is away. Otherwise it waits.
     var failsAtOnce = false
 
@@ -68,13 +70,25 @@ final class SimulatedPaths {
     /// Carries out one read or write after some time. `action` learns whether the storage took it.
     func access(from server: SimulatedServer, _ action: @escaping (Bool) -> Void) {
         let boot = server.host.boot
-        let isSlow = slowUntil[server.id] ?? 0 > pool.now
-        leases.later(after: pool.random.nanoseconds(isSlow ? 50_000_000...3_000_000_000 : 200_000...3_000_000)) { [self] in
+        leases.later(after: drawLatency(of: server)) { [self] in
             guard server.host.boot == boot else { return }
             if isOpen(server) { return action(true) }
             if failsAtOnce, !reaches(server) { return action(false) }
             waiting[server.id, default: []].append { action(true) }
         }
+    }
+
+    /// The same for an appeal.
+    func accessPastBar(from server: SimulatedServer, _ action: @escaping (Bool) -> Void) {
+        guard appealsPassBar else { return access(from: server, action) }
+        let boot = server.host.boot
+        leases.later(after: drawLatency(of: server)) { [self] in
+            if server.host.boot == boot { action(!isCut(.storage, of: server.id) && stalls[server.id] ?? 0 <= pool.now) }
+        }
+    }
+
+    private func drawLatency(of server: SimulatedServer) -> Int64 {
+        pool.random.nanoseconds(slowUntil[server.id] ?? 0 > pool.now ? 50_000_000...3_000_000_000 : 200_000...3_000_000)
     }
 
     func unfinishedWrites(of server: SimulatedServer) -> UnfinishedWrites {
@@ -116,37 +130,81 @@ final class SimulatedPaths {
 
 /// The slots and order blocks on the shared storage.
 final class SimulatedSlots {
-    private struct Area {
+    private final class Area {
+        var file: UInt64 = 1
         var beats = [SlotContent](repeating: .empty, count: PoolLimits.servers)
         var orders: [Int: SlotOrder] = [:]
+        var appeals: [Int: UInt64] = [:]
+
+        var contents: [SlotContent] {
+            var contents = beats
+            for (slot, mark) in appeals { contents[slot] = contents[slot].including(appeal: mark) }
+            return contents
+        }
+
+        func result(of beat: Beat, in slot: Int, former: SlotContent) -> BeatResult {
+            .written(SlotFindings(of: beat, file: file, former: former, orderMark: orders[slot]?.serial ?? 0, order: orders[slot]))
+        }
     }
 
     private unowned let leases: SimulatedLeases
     private var areas: [SlotPlace: Area] = [:]
+    /// The servers that have mounted a copy of the slots.
+    private var copies: [ServerID: Area] = [:]
     /// A mutation: the last read of each server, with its time.
     private var caches: [ServerID: (beats: [SlotContent], at: Int64)] = [:]
 
     init(_ leases: SimulatedLeases) { self.leases = leases }
 
+    func mountCopy(of place: SlotPlace, on server: SimulatedServer) {
+        let original = area(at: place, of: server)
+        let copy = Area()
+        copy.file = original.file + 1
+        copy.beats = original.beats
+        copy.orders = original.orders
+        copy.appeals = original.appeals
+        copies[server.id] = copy
+    }
+
+    func mountOriginal(on server: SimulatedServer) { copies[server.id] = nil }
+
+    private func area(at place: SlotPlace, of server: SimulatedServer) -> Area {
+        let shared = areas[place] ?? Area()
+        areas[place] = shared
+        return copies[server.id] ?? shared
+    }
+
     /// Writes a beat, and then reads the order block.
     func write(_ beat: Beat, to slot: Int, at place: SlotPlace, from server: SimulatedServer, then: @escaping (BeatResult) -> Void) {
+        let area = area(at: place, of: server)
         leases.paths.access(from: server) { [self] isWritten in
             guard isWritten else { return then(.failed) }
-            areas[place, default: Area()].beats[slot] = .beat(beat)
-            leases.paths.access(from: server) { [self] in then($0 ? .written(order: areas[place]?.orders[slot]) : .failed) }
+            let former = exchange(&area.beats[slot], with: .beat(beat))
+            leases.paths.access(from: server) { then($0 ? area.result(of: beat, in: slot, former: former) : .failed) }
+        }
+    }
+
+    func appeal(_ beat: Beat, to slot: Int, at place: SlotPlace, from server: SimulatedServer, then: @escaping (BeatResult) -> Void) {
+        let area = area(at: place, of: server)
+        leases.paths.accessPastBar(from: server) { [self] isWritten in
+            guard isWritten else { return then(.failed) }
+            let former = area.beats[slot]
+            area.appeals[slot] = beat.counter ^ beat.boot.low
+            leases.paths.accessPastBar(from: server) { then($0 ? area.result(of: beat, in: slot, former: former) : .failed) }
         }
     }
 
     /// Writes the orders, and then reads the slots. The result takes as long again as the read.
     func visit(_ read: SlotRead, from server: SimulatedServer) {
         let run = server.run
+        let area = area(at: read.place, of: server)
         func answer(_ beats: [SlotContent]?) {
             if server.run == run { leases.give(.slotsRead(number: read.number, beats), toAgentOf: server, after: 10_000) }
         }
         leases.paths.access(from: server) { [self] isThere in
             guard isThere, !leases.paths.isCut(.slotReads, of: server.id) else { return answer(nil) }
-            for order in read.orders { areas[read.place, default: Area()].orders[order.slot] = order.order }
-            let beats = cached(areas[read.place, default: Area()].beats, on: server.id)
+            for order in read.orders where leases.mutation != .lostIntent { area.orders[order.slot] = order.order }
+            let beats = cached(area.contents, on: server.id)
             leases.paths.access(from: server) { answer($0 ? Array(beats.prefix(read.count)) : nil) }
         }
     }

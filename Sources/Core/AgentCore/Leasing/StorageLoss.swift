@@ -1,0 +1,51 @@
+import PoolModel
+import PoolStateMachine
+
+/// Frees the protected machines of a server that alone has lost their repository. It ends no other machine.
+struct StorageLoss: Sendable {
+    /// The time without the repository after which the master acts.
+    private static let patience: Duration = .seconds(60)
+    /// A forced stop that takes longer waits for the storage.
+    private static let stopTimeout: Duration = .seconds(30)
+    /// The time after which a migration is tried again.
+    private static let migrationRetry: Duration = .seconds(300)
+    private static let migrationsAtOnce = 2
+
+    private let since: MonotonicInstant
+    /// Whether Domain-0 may hold writes for the repository. No domain with such a write ends before the server is reset.
+    private var hangs = false
+    /// The machine that was stopped last.
+    private var leaving: (machine: VirtualMachineID, since: MonotonicInstant)?
+    private var migratedAt: [VirtualMachineID: MonotonicInstant] = [:]
+
+    init(since: MonotonicInstant) { self.since = since }
+
+    mutating func rescue(_ server: Server, from lost: [RepositoryPlace], _ state: PoolState, at now: MonotonicInstant) -> [PoolCommand] {
+        if lost.contains(where: server.waits) { hangs = true }
+        guard now - since >= Self.patience else { return [] }
+        if !hangs, let leaving, let machine = state.machines[leaving.machine] {
+            // One machine leaves at a time, so that the next one does not count on the same room.
+            let isStopping = machine.placement?.order?.thenAwaited != nil
+            if isStopping || machine.waitsForStart, now - leaving.since < Self.stopTimeout { return [] }
+            hangs = isStopping
+        }
+        let stranded = state.machinesToRescue(on: server, from: lost)
+        guard let first = stranded.first else { return [] }
+        guard !hangs else { return fence(server, for: stranded, state, at: now) }
+        leaving = (first, now)
+        return [.stopMachine(first, force: true)]
+    }
+
+    /// Migrates all other machines away, and then orders the server to give up. A machine that cannot leave prevents that.
+    private mutating func fence(_ server: Server, for stranded: [VirtualMachineID], _ state: PoolState, at now: MonotonicInstant)
+        -> [PoolCommand]
+    {
+        let others = state.machines(on: server.id).filter { !stranded.contains($0) }.compactMap { state.machines[$0] }
+        guard !others.isEmpty else { return [.lease(server: server.id, session: server.session, .ordered(.storageLost))] }
+        migratedAt = migratedAt.filter { now - $0.value < Self.migrationRetry }
+        let free = max(0, Self.migrationsAtOnce - others.count { $0.migration != nil })
+        let next = others.filter { $0.status == .running && migratedAt[$0.id] == nil }.prefix(free).map(\.id)
+        for machine in next { migratedAt[machine] = now }
+        return next.map { .migrateMachine($0, MigrationRequest()) }
+    }
+}

@@ -1,0 +1,66 @@
+import MachineLifecycle
+import Placement
+package import PoolModel
+
+// One server alone has lost a repository. The master decides when to act, and the state says which machines may be ended for that.
+extension PoolState {
+    /// The folder repositories that are gone or hang on this server, that most other servers can use, and that a protected machine of the
+    /// server writes to.
+    package func repositoriesLost(by server: Server) -> [RepositoryPlace] {
+        guard server.isSessionOpen, server.isReachable else { return [] }
+        return repositories.values.sorted { $0.id < $1.id }.map(\.place).filter { place in
+            guard place.kind == .folder, !server.sees(place.identity) || server.waits(for: place) else { return false }
+            let others = activeServers.filter { $0.id != server.id && $0.isSessionOpen && $0.isReachable && !$0.isWitness }
+            let users = others.count { $0.sees(place.identity) && $0.facts?.failedChecks.repositories.contains(place.identity) == false }
+            return users * 2 > others.count && protectedMachines(on: server.id).contains { machines[$0]?.writes(to: place) == true }
+        }
+    }
+
+    /// The protected machines of the server that write to these repositories, and that other servers can take together. Sorted.
+    package func machinesToRescue(on server: Server, from lost: [RepositoryPlace]) -> [VirtualMachineID] {
+        var planned: [ServerID: Int] = [:]
+        var rescued: [VirtualMachineID] = []
+        for machine in protectedMachines(on: server.id).compactMap({ machines[$0] }) where lost.contains(where: machine.writes) {
+            let order = machine.placement?.order
+            guard machine.shouldRunAgain && order == nil || order?.thenAwaited != nil else { continue }
+            let memory = machine.requirements.memory.count
+            let target = placer.decidePlacement(for: machine, without: [server.id]).verdicts.first { verdict in
+                guard case .score = verdict.finding, let other = servers[verdict.server], let capacity = other.facts?.capacity,
+                    !lost.contains(where: other.waits)
+                else { return false }
+                return reservations(on: other.id).memory.count + planned[other.id, default: 0] + memory <= capacity.count
+            }
+            guard let target else { continue }
+            planned[target.server, default: 0] += memory
+            rescued.append(machine.id)
+        }
+        return rescued
+    }
+
+    /// Carries out the master's forced stop. The machine then starts on another server. The stop is void if it would no longer help.
+    mutating func rescue(_ id: VirtualMachineID) -> CommandResult {
+        guard let machine = machines[id], let placement = machine.placement, let server = servers[placement.server],
+            machinesToRescue(on: server, from: repositoriesLost(by: server)).contains(id)
+        else { return .none }
+        var awaited = AwaitedStart(sharedRoots: MachineTable.sharedRoots(of: machine, server.facts))
+        awaited.isFailover = true
+        context.note(machine, .machineStopping, .machineLostRepository(vm: machine.name, server: server.name))
+        machines.commit(machine.stopUntilRestart(awaited, .destroy, task: context.newTask, directory), &context)
+        return .none
+    }
+}
+
+extension Server {
+    /// Whether the repository hangs on this server. Other failed checks do not count: they are repeated only once a minute.
+    package func waits(for place: RepositoryPlace) -> Bool {
+        guard let failed = facts?.failedChecks else { return false }
+        return failed.repositories.contains(place.identity) && failed.codes.contains(FailedChecks.silence)
+    }
+}
+
+extension VirtualMachine {
+    /// A CD does not count: the guest works without it.
+    fileprivate func writes(to place: RepositoryPlace) -> Bool {
+        requirements.disks.contains { $0.access.isWritten && StoragePath.isBelow($0.path, place.location) }
+    }
+}
