@@ -1,4 +1,5 @@
 import AgentCore
+import Leases
 import PoolModel
 import PoolStateMachine
 import RaftCore
@@ -56,6 +57,42 @@ struct PoolRecoveryTests {
         #expect(after.core.raft.configuration.voters == [ServerID(1)])
         #expect(after.core.state.accounts.values.contains { $0.name == "anna" })
         #expect(event?.message.includes(.poolWasRecovered(lost: ["server2", "server3"])) == true && event?.reason == "fire")
+    }
+
+    private static func slots(
+        _ server: UInt64, counter: UInt64 = 1, index: LogIndex = .zero, generation: PoolGeneration = .first
+    ) -> [SlotContent] {
+        let owner = SlotOwner(pool: AgentScene.pool, generation: generation, server: ServerID(server))
+        return [.beat(Beat(owner: owner, session: SessionNumber(1), boot: AgentScene.boot, counter: counter, terms: 1, logIndex: index))]
+    }
+
+    @Test("a new beat of another server forbids the recovery, also without a signature or from an unknown server (hazard B21)")
+    func refusesBesideBeats() throws {
+        let recovery = try PoolRecovery(of: try Self.disk(), on: ServerID(1), coder: AgentScene.Coding())
+
+        try recovery.requireNoBeats(between: Self.slots(2), and: Self.slots(2))
+        try recovery.requireNoBeats(between: Self.slots(1), and: Self.slots(1, counter: 2))
+
+        #expect(throws: PoolRecoveryRefusal.stillBeating(server: "server2")) {
+            try recovery.requireNoBeats(between: Self.slots(2), and: Self.slots(2, counter: 2))
+        }
+        #expect(throws: PoolRecoveryRefusal.stillBeating(server: "\(ServerID(9))")) {
+            try recovery.requireNoBeats(between: Self.slots(1), and: Self.slots(9))
+        }
+    }
+
+    @Test("a signed beat with a later index or generation shows that the data is old")
+    func findsNewerData() throws {
+        let recovery = try PoolRecovery(of: try Self.disk(), on: ServerID(1), coder: AgentScene.Coding())
+        let later = PoolGeneration.first.following(1)
+
+        try recovery.requireNewestData(by: Self.slots(2, index: recovery.lastIndex) + Self.slots(3, generation: later), generation: .first)
+
+        for slots in [Self.slots(2, index: recovery.lastIndex.next), Self.slots(2, index: LogIndex(1), generation: later)] {
+            #expect(throws: PoolRecoveryRefusal.outdated(server: "server2")) {
+                try recovery.requireNewestData(by: slots, generation: .first)
+            }
+        }
     }
 
     @Test("a server that needs no other one, or that the pool does not know, is refused")

@@ -257,6 +257,23 @@ struct ReconciliationTests {
         #expect(scene.takeOperations().isEmpty)
     }
 
+    @Test("a guest that `stop-guests` has shut down is off for the next agent, without an error")
+    func reportsStoppedGuest() throws {
+        var scene = try Self.serving()
+        let machine = try scene.startMachine()
+        scene.domains = [scene.domain(machine, .running)]
+        for operation in scene.takeOperations() { scene.step(.operationEnded(operation.id, .done)) }
+        scene.elapse(.seconds(2))
+        var settings = AgentSettings()
+        settings.stoppedGuests = Set(scene.domains.compactMap(\.ownership))
+
+        var next = try AgentScene(disk: scene.disk, run: 2, settings: settings)
+        next.elapse(.seconds(5))
+
+        let stopped = try next.machine(machine)
+        #expect(stopped.status == .poweredOff && stopped.cause == .guestStoppedOnServer)
+    }
+
     @Test("domains that the pool did not create, and leftovers of older placements, are never touched")
     func leavesOthersAlone() throws {
         var scene = try Self.serving()

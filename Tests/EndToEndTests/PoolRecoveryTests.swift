@@ -1,5 +1,9 @@
 import APIClient
+import APIDocuments
 import Foundation
+import NIOCore
+import NIOPosix
+import ServerEnvironment
 import Testing
 
 @Suite("A pool whose majority is gone for good", .timeLimit(.minutes(5)))
@@ -50,6 +54,28 @@ struct PoolRecoveryTests {
         }
         try join("delta", to: pool)
         try pool.scene.eventually("delta to be active") { try ovm("server show delta -o json").output.contains(/"status" ?: ?"active"/) }
+    }
+
+    @Test("the holders of the others forbid the recovery until their servers are off, but a foreign listener at a lost address does not")
+    func asksSlots() throws {
+        let pool = try KilledPool(servers: 3, hasHolders: true)
+        let recover = ["pool", "recover", "--data", pool.directory("alpha"), "--no-start", "--yes", "demo", "--accept-old-data"]
+        try pool.scene.eventually("the beats of all servers") {
+            let servers = try pool.scene.run("server", "ls", "-o", "json", "--pool", "\(pool.folder)/pool.json").output
+            return servers.matches(of: /"renewal" ?: ?"both"/).count == 3
+        }
+        for name in ["alpha", "bravo", "charlie"] { pool.kill(name) }
+
+        let refused = try pool.scene.run(recover)
+        for name in ["bravo", "charlie"] { try pool.cutPower(name) }
+        let address = try #require(NetworkAddress(try AgentConfiguration(DataDirectory(pool.directory("bravo"))).peerAddress))
+        let listener = try ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1).bind(host: address.host, port: address.port).wait()
+        defer { listener.close(promise: nil) }
+        let recovered = try pool.scene.run(recover)
+
+        #expect(refused.status == 1 && refused.errors.contains("`poweroff`"), "\(refused)")
+        #expect(recovered.status == 0, "\(recovered)")
     }
 
     /// Joins a new server, and starts its agent.

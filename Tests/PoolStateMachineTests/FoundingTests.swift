@@ -81,6 +81,25 @@ struct FoundingTests {
         #expect(scene.state.inconsistency == nil)
     }
 
+    @Test("a recovered pool starts nothing by itself until all servers that were left out are declared dead (hazard B21)")
+    func holdsStartsAfterRecovery() throws {
+        var scene = try PoolScene(servers: 3)
+        let id = try scene.runMachine(on: PoolScene.one)
+        scene.apply(.recoverPool(without: [PoolScene.two, PoolScene.three]), by: .master(PoolScene.one))
+        scene.open(PoolScene.one, boot: 2)
+        let machine = try #require(scene.state.machines[id])
+
+        for (server, name) in [(PoolScene.two, "beta"), (PoolScene.three, "gamma")] {
+            #expect(scene.state.outlook(ofStarting: machine) == .impossible)
+            #expect(scene.state.blockedReason(toStarting: machine)?.includes(.waitingAfterRecovery(server: name)) == true)
+            expectRefused(scene.apply(.startMachine(id), by: .master(PoolScene.one)), .noServerFits)
+            expectRefused(scene.apply(.removeServer(server)), .serverInUse)
+            scene.apply(.declareDead(server: server, session: SessionNumber(1)))
+        }
+
+        #expect(scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
+    }
+
     @Test("a server that was left out cannot return with its data, and no text proposes to start its agent, however it was lost")
     func leavesOut() throws {
         var scene = try PoolScene(servers: 3)

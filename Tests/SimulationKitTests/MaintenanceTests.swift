@@ -186,10 +186,11 @@ struct MaintenanceTests {
         #expect(!scene.state.activeServers.contains { $0.isInMaintenance || $0.maintenance != ServerMaintenance() })
     }
 
-    @Test("a rolling reboot shuts a machine down only if it may, and starts it again", arguments: [true, false])
+    @Test("a rolling reboot shuts a machine down only if it may, also a locked one, and starts it again", arguments: [true, false])
     func restartsWhatStays(mayShutDown: Bool) throws {
         let scene = try PoolSimulation.loaded(["free"])
         try scene.run("bound", on: [2])
+        try scene.answer(.lockMachine(try scene.machine("bound").id, isOn: true))
 
         let task = try scene.ended(try scene.begin(.rebootPool(PoolReboot(servers: [Self.second], mayShutDown: mayShutDown))))
 

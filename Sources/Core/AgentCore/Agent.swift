@@ -256,7 +256,7 @@ package struct Agent: Sendable {
         if let report = unmanagedDomainReport(unmanagedDomains, session: own) { missing.append(report) }
         let pass = DomainReconciler.Pass(
             identity: identity, session: own, now: now.monotonic, isStopping: stopping != nil, limits: settings.operations,
-            sightings: unmanagedDomains, checks: leases.holder.checks(at: now.monotonic))
+            sightings: unmanagedDomains, checks: leases.holder.checks(at: now.monotonic), stoppedGuests: settings.stoppedGuests)
         // The listing shows frozen domains as paused.
         guard leases.holder.status(at: now.monotonic)?.isFrozen != true else { return missing }
         missing += reconciler.reconcile(state, pass, &effects)

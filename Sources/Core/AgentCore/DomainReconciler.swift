@@ -32,6 +32,7 @@ struct DomainReconciler: Sendable {
         let limits: OperationLimits
         let sightings: [UnmanagedDomain]
         let checks: RunGate.Checks
+        let stoppedGuests: Set<DomainOwnership>
     }
 
     private(set) var list = DomainList()
@@ -178,8 +179,12 @@ struct DomainReconciler: Sendable {
 
     private func missing(_ report: MachineReport, _ key: Key, _ pass: Pass) -> MissingReport {
         let (server, session) = (pass.identity.server, pass.session)
+        let ownership = DomainOwnership(pool: pass.identity.pool, machine: key.machine, epoch: key.epoch)
         let command: PoolCommand =
             switch report {
+            case .observed(.stopped(.vanished, _)) where pass.stoppedGuests.contains(ownership):
+                .observed(
+                    key.machine, server: server, session: session, epoch: key.epoch, .stopped(.requested, cause: .guestStoppedOnServer))
             case .observed(let observation):
                 .observed(key.machine, server: server, session: session, epoch: key.epoch, observation)
             case .migration(let word): .migrationReported(key.machine, server: server, session: session, epoch: key.epoch, word)

@@ -1,3 +1,4 @@
+package import Leases
 package import PoolModel
 import PoolStateMachine
 package import RaftCore
@@ -21,6 +22,10 @@ package struct PoolRecovery: Sendable {
     package let lastTerm: Term
     /// The time of the last change in the log.
     package let lastChange: PoolTime
+    /// The lease and the place of the slots, as this server's log has them.
+    package let leaseTerms: LeaseTerms?
+    private let pool: PoolID
+    private let servers: [ServerID: Server]
     /// The term of the new entries.
     private let term: Term
     private let coder: any PoolCoding
@@ -47,6 +52,9 @@ package struct PoolRecovery: Sendable {
         let others = state.activeServers.filter { $0.id != server }.sorted { $0.name < $1.name }
         self.coder = coder
         poolName = pool.name
+        self.pool = pool.pool
+        servers = state.servers
+        leaseTerms = state.leaseTerms
         self.server = own
         lostVoters = voters.filter { $0 != server }.compactMap { state.servers[$0] }.sorted { $0.name < $1.name }
         lostServers = others
@@ -64,6 +72,31 @@ package struct PoolRecovery: Sendable {
         }
         return stored.stateSnapshot?.configuration ?? .empty
     }
+
+    /// Refuses if another server has written a beat between two reads of the slots.
+    ///
+    /// A beat counts without a signature too. If the pool has removed this server, the others sign with a key that it does not have.
+    package func requireNoBeats(between first: [SlotContent], and second: [SlotContent]) throws(PoolRecoveryRefusal) {
+        if let beat = beatsOfOthers(in: second).first(where: { !first.contains(.beat($0)) }) { throw .stillBeating(server: name(of: beat)) }
+    }
+
+    /// Refuses if a signed beat shows that the pool has continued without this server. A beat without a signature has the index zero.
+    package func requireNewestData(by slots: [SlotContent], generation: PoolGeneration) throws(PoolRecoveryRefusal) {
+        for beat in beatsOfOthers(in: slots) where beat.logIndex > .zero {
+            // The index of a server that an earlier recovery has left out belongs to another log.
+            let isAhead = beat.logIndex > lastIndex && servers[beat.owner.server]?.mustJoinAgain != true
+            if isAhead || beat.owner.generation.isLater(than: generation) { throw .outdated(server: name(of: beat)) }
+        }
+    }
+
+    private func beatsOfOthers(in slots: [SlotContent]) -> [Beat] {
+        var beats: [Beat] = []
+        for case .beat(let beat) in slots where beat.owner.pool == pool && beat.owner.server != server.id { beats.append(beat) }
+        return beats
+    }
+
+    /// A server that has joined after the end of this log has only a number.
+    private func name(of beat: Beat) -> String { servers[beat.owner.server]?.name.text ?? "\(beat.owner.server)" }
 
     /// Returns the write that makes this server the only voter.
     ///
@@ -87,6 +120,10 @@ package enum PoolRecoveryRefusal: Error, Hashable, Sendable {
     case unreadable(String)
     case notAMember
     case onlyVoter
+    /// The recovered pool would thaw the frozen guests, although other servers may have written to their disks since.
+    case frozen
+    case stillBeating(server: String)
+    case outdated(server: String)
 
     /// One sentence for the cause, one for the remedy.
     package var message: String {
@@ -96,6 +133,22 @@ package enum PoolRecoveryRefusal: Error, Hashable, Sendable {
             "This server cannot recover the pool, because it is not a member. Run `ovm pool recover` on a server that is still a member."
         case .onlyVoter:
             "This server is the only voting server, so the pool needs no recovery. Start this server's agent: `systemctl start ovm-agent`."
+        case .frozen:
+            """
+            This server has frozen its virtual machines, and other servers may have used their disks since then. Run `reboot` on this \
+            server, which ends the frozen machines, then repeat this command.
+            """
+        case .stillBeating(let server):
+            """
+            Server \(server) still writes to the shared storage, so a recovery could run virtual machines twice. If the pool works \
+            there, repair this server's network instead. Otherwise run `poweroff` on server \(server) or cut its power, then repeat this \
+            command.
+            """
+        case .outdated(let server):
+            """
+            The shared storage shows that the pool has continued without this server: server \(server) had newer data. Use the server \
+            with the newest data. If all servers with newer data are permanently lost, repeat this command with `--accept-old-data`.
+            """
         }
     }
 }

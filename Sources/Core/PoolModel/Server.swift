@@ -58,6 +58,8 @@ extension Server {
     /// Whether the pool was started again without this server (`ovm pool recover`). Its data directory counts no more, so the server must
     /// join again.
     package var mustJoinAgain: Bool { storage == Self.noStorage }
+    /// Whether the server was left out, and nobody has declared it dead. The former pool may have given it any machine (hazard B21).
+    package var mayRunFormerPool: Bool { mustJoinAgain && !isRemoved && boot != nil && death == nil }
 
     package mutating func leaveOut() { storage = Self.noStorage }
 

@@ -186,6 +186,7 @@ extension PoolState {
     mutating func remove(_ id: ServerID) throws(Refused) -> CommandResult {
         let server = try serverTable.activeServer(id)
         try serverTable.requireNoDomains(on: server, machines)
+        guard !server.mayRunFormerPool else { throw Refused(.serverInUse, directory[id].remedyOfSilence) }
         try machines.requireNoSavedStates(on: server, serverTable)
         try machines.requireNoMigrations(on: server)
         try storage.requireNoJobs(on: server, or: backups, surroundings)

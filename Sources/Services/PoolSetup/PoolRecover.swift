@@ -5,7 +5,6 @@ import APIDocuments
 import FoundationEssentials
 import Glibc
 package import NIOCore
-import NIOPosix
 import PoolModel
 import RaftCore
 package import ServerEnvironment
@@ -17,14 +16,14 @@ package struct PoolRecover: Sendable {
     /// The name of the pool, which the operator must confirm.
     package var poolName: String { recovery.poolName }
 
-    private let recovery: PoolRecovery
+    package let recovery: PoolRecovery
     private let directory: DataDirectory
-    private let configuration: AgentConfiguration
+    package let configuration: AgentConfiguration
     private let storage: any LogStore
     private let lock: DirectoryLock
 
     /// The time limit for a connection to a lost server.
-    private static let timeout = TimeAmount.seconds(2)
+    private static let timeout = Duration.seconds(3)
 
     /// Reads what is on this server's disk, and changes nothing.
     ///
@@ -67,7 +66,7 @@ package struct PoolRecover: Sendable {
             // The log does not have the new address of a server that has moved while there was no master.
             var answering: NetworkAddress?
             for text in [server.peerAddress, configuration.movedPeers?[String(server.id.number)]] {
-                if let address = text.flatMap({ NetworkAddress($0) }), await Self.answers(address, eventLoopGroup) { answering = address }
+                if let address = text.flatMap({ NetworkAddress($0) }), await answers(address, eventLoopGroup) { answering = address }
             }
             guard let address = answering else { continue }
             throw .invalid(
@@ -79,15 +78,11 @@ package struct PoolRecover: Sendable {
         }
     }
 
-    private static func answers(_ address: NetworkAddress, _ group: any EventLoopGroup) async -> Bool {
-        do {
-            let channel = try await ClientBootstrap(group: group).connectTimeout(timeout)
-                .connect(host: address.host, port: address.port).get()
-            channel.close(promise: nil)
-            return true
-        } catch {
-            return false
-        }
+    /// Only a certificate of this pool counts, because another computer may have got the address of a lost server.
+    private func answers(_ address: NetworkAddress, _ group: any EventLoopGroup) async -> Bool {
+        var limits = ClientLimits()
+        limits.connect = Self.timeout
+        return await FirstContact.isServer(of: configuration.pool, at: address, limits: limits, group: group)
     }
 
     /// Starts the pool again. The agent can run when this returns.
@@ -134,6 +129,7 @@ extension PoolRecover {
               Changes that are stored only on the other servers (\(others)) will be lost.
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.
+              Until then, the pool starts no virtual machine by itself.
               Switch those servers off before you continue. Otherwise a virtual machine could run on two servers and corrupt its disks.
               Never start the agents of those servers with their old data, even if the servers still work.
 

@@ -3,10 +3,10 @@
 #
 #   fencing.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
 #
-# The parts, by default all: holder network storage alone everybody both stall power orderly all-off. LEASE is normal, patient or 20s.
+# The parts, by default all: holder network storage alone everybody both stall power orderly rolling all-off. LEASE is normal, patient or 20s.
 # The guests write numbered blocks all the while. After each part, the blocks of each disk must form one chain (Guest/init).
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="holder network storage alone everybody both stall power orderly all-off"
+parts=${*:2} all_parts="holder network storage alone everybody both stall power orderly rolling all-off"
 servers="1 2 3 4" members="1 2 3" nas=4 machines="one two"
 # At full speed, the beats and heartbeats of four emulated servers alone need more than two cores.
 export SYSTEMD=1 DOM0_MEMORY=512 SLOWDOWN=${SLOWDOWN:-3}
@@ -43,6 +43,8 @@ for pair in agent:ovm lease-holder:holder guests:guests; do
   mkdir -p /etc/systemd/system/ovm-\${pair%:*}.service.d
   printf '[Service]\nStandardOutput=append:/var/log/ovm/%s.log\n' \${pair#*:} > /etc/systemd/system/ovm-\${pair%:*}.service.d/log.conf
 done
+# Without logind, systemctl starts this target for a reboot. An emulated server that reboots powers off in any case.
+printf '[Unit]\nDefaultDependencies=no\nRequires=power-off.service\n' > /etc/systemd/system/reboot.target
 mount_nfs $nas
 # This kernel loads no module by itself.
 modprobe nf_tables
@@ -70,6 +72,7 @@ chains() {
       END { printf "%s: %d blocks of %d runs; ", name, NR, runs; exit wrong || NR == 0 }'
   done
 }
+runs() { chains | grep -o "[0-9]* runs"; }
 settles() {
   until_true $PATIENCE is_whole
   for name in $machines; do writes $name; done
@@ -212,13 +215,37 @@ if wants orderly; then
   victim=$(place one)
   # A migrated guest does not boot again, so its disk gets no new run.
   needs "orderly shutdown: evacuated" '
-    runs() { chains | grep -o "[0-9]* runs"; }
     before=$(runs)
     in_dom0 -$victim "systemctl start --no-block power-off"
     goes_off $victim; leaves one $victim
     [ "$(runs)" = "$before" ]
     [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]'
   needs "  the server returns" 'returns $victim'
+fi
+
+# reboot_state: prints the state of the rolling reboot. next_off: prints a server that is off.
+reboot_state() { pool task show "$(cat "$work/task")" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["status"])'; }
+next_off() { for id in $members; do ./boot.sh alive "$id" || { echo "$id"; return 0; }; done; return 1; }
+if wants rolling; then
+  needs "rolling reboot: begins" '
+    runs > "$work/runs"
+    until_true $PATIENCE "pool pool reboot --dry-run"
+    pool pool reboot --yes --no-wait -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"id\"])" > "$work/task"'
+  for turn in first second third; do
+    needs "  the $turn server reboots" '
+      until_true $((2 * PATIENCE)) "next_off || [ \"\$(reboot_state)\" = failed ]"
+      victim=$(next_off) || { pool task show "$(cat "$work/task")"; false; }
+      [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]
+      for name in $machines; do [ "$(domains $name $(others $victim))" = 1 ]; done
+      ./boot.sh start $victim; ./boot.sh wait $victim
+      echo $victim >> "$work/rebooted"'
+  done
+  needs "  no guest has booted again" '
+    until_true $PATIENCE "reboot_state | grep -xE \"done|failed\""
+    pool task show "$(cat "$work/task")"
+    [ "$(reboot_state)" = done ]
+    [ "$(sort "$work/rebooted" | xargs)" = "$members" ]
+    settles; runs | diff "$work/runs" -'
 fi
 
 if wants all-off; then

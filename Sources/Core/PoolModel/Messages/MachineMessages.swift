@@ -68,6 +68,7 @@ extension Message {
     package static let guestPoweredOff = Message(code: "guest-powered-off")
     package static let guestPreserved = Message(code: "guest-preserved")
     package static let guestRuns = Message(code: "guest-runs")
+    package static let guestStoppedOnServer = Message(code: "guest-stopped-on-server")
     package static let guestVanished = Message(code: "guest-vanished")
     package static let guestWokeUp = Message(code: "guest-woke-up")
     package static let hiddenRule = Message(code: "hidden-rule")

@@ -113,6 +113,7 @@ extension Message {
     package static let waitForDisk = Message(code: "wait-for-disk")
     package static let waitForJoin = Message(code: "wait-for-join")
     package static let waitForServer = Message(code: "wait-for-server")
+    package static let waitingAfterRecovery = Message(code: "waiting-after-recovery")
     package static let waitingForServers = Message(code: "waiting-for-servers")
     package static let waitingForTurn = Message(code: "waiting-for-turn")
     package static let wasDeclaredDead = Message(code: "was-declared-dead")

@@ -62,6 +62,7 @@ struct OperationReview {
 
     /// Starts a machine in the name of the master. Only machines that wait for that come here (`Authorisation`).
     private func startAutomatically(_ machine: VirtualMachine) throws(Refused) -> MachineStep {
+        if let obstacle = state.placer.obstacleAfterRecovery { throw Refused(.noServerFits, obstacle) }
         let (decision, outlook) = state.placer.decideAutomatically(machine, [:])
         guard outlook != .busy else {
             throw Refused(.noServerFits, .serversBusyStarting(vm: machine.name))

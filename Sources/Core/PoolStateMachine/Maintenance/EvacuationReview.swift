@@ -62,7 +62,7 @@ struct EvacuationReview {
                     machine.migrate(to: target.id, isLive: isLive, bandwidth: nil, task: TaskID(0), copy.directory).machine)
             } catch {
                 // No machine starts on a server that stays in maintenance.
-                let canRestart = machine.status == .running && !machine.isLocked && !server.isInMaintenance
+                let canRestart = machine.status == .running && !server.isInMaintenance
                 plan.staying.append(
                     EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: error.refusal.message, canRestart: canRestart))
             }

@@ -18,7 +18,13 @@ extension MachinePlacer {
 
     /// - Parameter planned: further starts that the caller will propose, by server.
     func outlook(ofStarting machine: VirtualMachine, planned: [ServerID: Int] = [:]) -> StartOutlook {
-        decideAutomatically(machine, planned).outlook
+        obstacleAfterRecovery == nil ? decideAutomatically(machine, planned).outlook : .impossible
+    }
+
+    /// The reason why a recovered pool starts nothing by itself. Its log may lack the entries that moved a machine (hazard B21).
+    var obstacleAfterRecovery: Message? {
+        let names = state.servers.values.filter(\.mayRunFormerPool).map(\.name)
+        return names.min().map { Message.waitingAfterRecovery(server: $0) }
     }
 
     /// The reason why a machine is off although it should run, in one or two sentences. Nil for every other machine.
@@ -28,6 +34,7 @@ extension MachinePlacer {
         guard let awaited = machine.awaitedStart, machine.placement == nil else { return nil }
         guard !awaited.isGivenUp else { return machine.cause }
         if let defect = defect(ofDisksOf: machine) { return defect }
+        if let obstacle = obstacleAfterRecovery { return obstacle }
         let (decision, outlook) = decideAutomatically(machine, [:])
         switch outlook {
         case .impossible:

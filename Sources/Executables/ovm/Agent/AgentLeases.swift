@@ -46,16 +46,32 @@ struct AgentLeases {
     /// Refuses a log that is shorter than the server's slot says (hazard B15). Slots that cannot be read prove nothing.
     func checkLog(_ stored: borrowing StoredPool, of identity: AgentIdentity) async throws(AgentHalt) {
         guard let place = stored.slotPlace else { return }
-        let contents = await withTaskGroup(of: [SlotContent]?.self) { [slots] group in
+        let contents = await read(place, within: Self.slotPatience)
+        if let refusal = stored.refusal(bySlots: contents ?? [], of: identity) { throw AgentHalt(message: refusal.words, isFinal: true) }
+    }
+
+    /// Reads all slots. Nil if the read fails or takes longer.
+    func read(_ place: SlotPlace, within timeout: Duration) async -> [SlotContent]? {
+        await Self.result(within: timeout) { [slots] in await slots.read(place, count: PoolLimits.servers) }
+    }
+
+    /// The status of the holder, for a command that runs instead of the agent. Nil if no holder answers.
+    func holderStatus() async -> HolderStatus? {
+        guard SystemFile.exists(folder.path) else { return nil }
+        let holder = makeHolder()
+        return await Self.result(within: LeaseTiming.interval * 3) { await holder.statuses().first { _ in true } }
+    }
+
+    private static func result<Value: Sendable>(within timeout: Duration, of work: @escaping @Sendable () async -> Value?) async -> Value? {
+        await withTaskGroup(of: Value?.self) { group in
             defer { group.cancelAll() }
-            group.addTask { await slots.read(place, count: PoolLimits.servers) }
+            group.addTask { await work() }
             group.addTask {
-                do { try await Task.sleep(for: Self.slotPatience) } catch { return nil }
+                do { try await Task.sleep(for: timeout) } catch { return nil }
                 return nil
             }
             return await group.next() ?? nil
         }
-        if let refusal = stored.refusal(bySlots: contents ?? [], of: identity) { throw AgentHalt(message: refusal.words, isFinal: true) }
     }
 
     /// Keeps the note up to date while the agent runs.

@@ -338,8 +338,10 @@ struct AgentProcess {
         let volumes = configuration.hypervisor == .witness ? nil : volumes
         // The first facts have the repositories already. Otherwise the storage tasks of this server would wait for the next ones.
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
+        var settings = configuration.agentSettings
+        settings.stoppedGuests = StoppedGuests(directory: directory).read()
         let core = try Agent(
-            identity: identity, settings: configuration.agentSettings, stored: stored, coder: WirePoolCoding(),
+            identity: identity, settings: settings, stored: stored, coder: WirePoolCoding(),
             initialPeers: configuration.peerDescriptions, facts: facts,
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         var ports = AgentPortSet(

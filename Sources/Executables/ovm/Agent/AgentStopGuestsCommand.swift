@@ -59,6 +59,7 @@ struct AgentStopGuestsCommand: AsyncParsableCommand {
                 }
             isOrderly = await GuestStopper(hypervisor: hypervisor, clock: SystemClock(), report: Self.report).run(
                 guests: guests ?? [:], timeout: configuration?.shutdownSeconds.map { .seconds($0) } ?? ServerShutdown.standardTimeout)
+            if let guests { Self.leaveNote(of: Array(guests.keys), in: directory) }
         } catch {
             throw Refusal.exit(with: error)
         }
@@ -82,6 +83,12 @@ struct AgentStopGuestsCommand: AsyncParsableCommand {
         var stored = StoredPool(decoder: WireStateSnapshotCoding(), entriesInMemory: 1)
         try storage.load(into: &stored)
         return stored.guests(on: ServerID(configuration.server))
+    }
+
+    private static func leaveNote(of placements: [DomainOwnership], in directory: DataDirectory) {
+        do { try StoppedGuests(directory: directory).write(placements) } catch {
+            report("An agent that starts before the next boot will report the guests as failed. \(error.message)")
+        }
     }
 
     /// Prints at once, because the server may lose its power before the program ends.

@@ -1,6 +1,9 @@
+import AgentCore
 import AgentPorts
 import ArgumentParser
+import Leases
 import NIOPosix
+import PoolModel
 import PoolSetup
 import ServerEnvironment
 import SQLiteStorage
@@ -26,9 +29,11 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             servers at once, which corrupts its disks.
 
             5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
-            reach another server. After the recovery, the command starts the agent, or prints how to start it.
+            reach another server, or if another server still writes to the shared storage. If this server has frozen its virtual \
+            machines, reboot it first. After the recovery, the command starts the agent, or prints how to start it.
 
-            6. Run `ovm server declare-dead` and `ovm server remove` for every server except the chosen one.
+            6. Run `ovm server declare-dead` and `ovm server remove` for every server except the chosen one. Until all are declared \
+            dead, the pool starts no virtual machine by itself.
 
             To add a removed server again, boot it and move its old data aside: `mv /var/lib/ovm /var/lib/ovm.old`. Then run `ovm pool \
             join` there.
@@ -45,6 +50,9 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
     @OptionGroup var reason: ReasonOption
 
+    @Flag(help: "Recover even if the shared storage shows that a lost server had newer data.")
+    var acceptOldData = false
+
     @Flag(help: "Do not start the agent; print the command that starts it.")
     var noStart = false
 
@@ -57,6 +65,10 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             do {
                 try await recovery.requireSilence(MultiThreadedEventLoopGroup.singleton)
                 try confirm(recovery)
+                // The operator compares the data of the survivors while they are on. So their beats count only after the confirmation.
+                let leases = try AgentLeases(recovery.configuration, directory)
+                try await checkSlots(for: recovery.recovery, generation: recovery.configuration.poolGeneration, leases)
+                if await leases.holderStatus()?.isFrozen == true { throw PoolRecoveryRefusal.frozen }
                 try await recovery.run(reason: reason.reason ?? "")
             } catch {
                 recovery.close()
@@ -66,10 +78,32 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             print(recovery.result)
         } catch let code as ExitCode {
             throw code
+        } catch let refusal as PoolRecoveryRefusal {
+            throw Refusal.exit(with: SetupError.refused(refusal.message))
         } catch {
             throw Refusal.exit(with: error)
         }
         try start(directory)
+    }
+
+    /// Watches the slots for one lease (hazard B21). Slots that cannot be read prove nothing, because the storage may be lost too.
+    private func checkSlots(for recovery: PoolRecovery, generation: PoolGeneration, _ leases: AgentLeases) async throws {
+        guard let terms = recovery.leaseTerms, let place = terms.slots else { return }
+        let lease = terms.timing.lease
+        Console.note("Checking for \(lease.components.seconds) s whether other servers write to \(place.path).\n")
+        var last = await leases.read(place, within: lease)
+        if let first = last {
+            let end = ContinuousClock.now + lease
+            while ContinuousClock.now < end {
+                try await Task.sleep(for: LeaseTiming.interval)
+                last = await leases.read(place, within: lease)
+                try recovery.requireNoBeats(between: first, and: last ?? [])
+            }
+            if !acceptOldData { try recovery.requireNewestData(by: first, generation: generation) }
+        }
+        guard last == nil else { return }
+        Console.note(
+            "This server cannot read \(place.path). See for yourself that the other servers are off before you declare them dead.\n")
     }
 
     /// Shows what may be lost, and lets the operator type the pool's name.

@@ -126,6 +126,7 @@ enum MachineWords {
         memory[, run `ovm vm stop {vm}`|, choose “Stop”].{@vm-stop {vm}}
         """,
         .guestRuns: "The guest runs on server {server}.",
+        .guestStoppedOnServer: "Somebody has shut the guest down with `ovm agent stop-guests` on its server.",
         .guestVanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why.",
         .guestWokeUp: "The guest woke up unexpectedly after its memory was saved.",
         .hiddenRule: "a placement rule",

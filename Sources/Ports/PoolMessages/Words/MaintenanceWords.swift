@@ -71,7 +71,7 @@ enum MaintenanceWords {
         .rebootNeedsEmptyServer: """
         {count>1?{count} virtual machines|1 virtual machine} cannot leave server {server} ({vms}{count>10?, ...}). => {restartable?Allow \
         the pool to shut such machines down and to start them again[: `ovm pool reboot --shut-down`]|Stop such machines first. The pool \
-        itself shuts down no machine that is paused or locked, or whose server is in maintenance}.[ `ovm pool reboot --dry-run` shows \
+        itself shuts down no machine that is paused, or whose server is in maintenance}.[ `ovm pool reboot --dry-run` shows \
         each cause.]
         """,
         .rebootProgress: "Server {number} of {count}: {stage}",

@@ -241,6 +241,11 @@ enum PlacementWords {
         .waitForDisk: "=> Wait until the disk is ready[: `ovm task watch {task}`].{@task-watch {task}}",
         .waitForJoin: "=> Try again when server {server} has joined. [`ovm server ls` shows its status.]{@server-ls}",
         .waitForServer: "=> Try again when server {server} is back. [`ovm server ls` shows its status.]{@server-ls}",
+        .waitingAfterRecovery: """
+        The pool was recovered without server {server}, so it does not know which virtual machines run there. It starts none by itself \
+        until all such servers are declared dead. => Switch {server} off. Then [run `ovm server declare-dead {server}`|choose \
+        “Declare dead”].{@server-declare-dead {server}}
+        """,
         .waitingForServers: """
         {count>1?{count} servers, including {server}, are|Server {server} is} not connected to the pool yet. The pool waits a short time \
         for missing servers before it starts this machine.

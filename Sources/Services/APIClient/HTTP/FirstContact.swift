@@ -29,6 +29,12 @@ package enum FirstContact {
         return PoolFile(pool: peer.identity.pool, servers: [server])
     }
 
+    /// Whether a server of this pool completes a handshake at the address, which may be its peer port.
+    package static func isServer(of pool: String, at address: NetworkAddress, limits: ClientLimits, group: any EventLoopGroup) async -> Bool
+    {
+        do { return try await identity(of: address, limits, group).identity.pool == pool } catch { return false }
+    }
+
     private static func wrongPort(_ address: NetworkAddress) -> ClientError {
         let port = NetworkAddress.standardAPIPort
         return .taskFailed(

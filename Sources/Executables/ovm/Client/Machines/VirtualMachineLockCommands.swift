@@ -10,6 +10,8 @@ struct VirtualMachineLockCommand: AsyncParsableCommand {
             Nobody can stop, reboot, pause, suspend, change, rename or delete a locked virtual machine, not even with --force. You can \
             still start, resume and migrate it, and the pool starts it again after a power cut. To remove the lock, use `ovm vm unlock`.
 
+            `ovm pool reboot --shut-down` also restarts a locked machine that cannot migrate.
+
               ovm vm lock db01 --reason "month-end closing"
               ovm vm lock --tag team=billing
             """)

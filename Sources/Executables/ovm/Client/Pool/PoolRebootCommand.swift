@@ -24,7 +24,8 @@ struct PoolRebootCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @Flag(help: "Reboot only the servers that need it (see `ovm server ls`).") var ifNeeded = false
-    @Flag(help: "Shut down the virtual machines that cannot migrate, and start them again afterwards.") var shutDown = false
+    @Flag(help: "Shut down the virtual machines that cannot migrate, also locked ones, and start them again afterwards.")
+    var shutDown = false
     @Option(help: ArgumentHelp("The time for one server to reboot and become healthy, 10 to 14400 (default: 1200).", valueName: "seconds"))
     var timeout: Int?
     @Flag(help: "Only show the plan. Exit with status 1 if the pool would refuse it.") var dryRun = false
