@@ -86,7 +86,7 @@ struct DutyTests {
         scene.facts.withLock { $0.hasMaster = true }
         for _ in 0..<3 { await scene.pass(60, scene.duty()) }
 
-        #expect(early.isEmpty && own?.cause.message == .alertNoMaster(server: "alpha"))
+        #expect(early.isEmpty && own?.cause.message == .alertNoMaster(server: "alpha", frozen: false))
         #expect(opened.map(\.alerts) == [nil, ["open alert-no-master"]])
         #expect(try scene.received().map(\.alerts) == [nil, ["over alert-no-master"]])
         #expect(await scene.duty().ownAlert() == nil)

@@ -75,6 +75,17 @@ struct AlertTests {
         #expect(try #require(pool.scene.state.alerts.open.first).cause.since.milliseconds - start < 2_000)
     }
 
+    @Test("a freeze that ended without a master is one alert for all servers")
+    func reportsFreeze() throws {
+        var pool = try WatchedPool()
+
+        for server in pool.scene.state.activeServers { pool.scene.reportFreeze(of: server.id, isOver: true) }
+        pool.pass(2)
+        #expect(pool.codes == [Message.alertMachinesFrozen.code])
+        pool.pass(30)
+        #expect(pool.codes.isEmpty)
+    }
+
     @Test("a fenced server that is back at once has an alert too")
     func reportsShortFence() throws {
         var pool = try WatchedPool()

@@ -32,6 +32,7 @@ struct OperationTableTests {
         Row(status: .suspended, allowed: [.resume, .stop]),
         Row(status: .resuming, allowed: [.stop]),
         Row(status: .migrating, allowed: [.stop]),
+        Row(status: .frozen, allowed: [.stop]),
         Row(status: .unknown, allowed: [.stop]),
     ]
 
@@ -60,7 +61,7 @@ struct OperationTableTests {
 
     /// Brings a machine to the state of the row by real commands and reports.
     private static func machine(in row: Row) throws -> (scene: PoolScene, id: VirtualMachineID) {
-        var scene = try PoolScene(servers: 2)
+        var scene = try row.status == .frozen ? PoolScene.protected() : PoolScene(servers: 2)
         var requirements = MachineRequirements(domainType: .pv, memory: Mebibytes(1_000), virtualCPUs: 1)
         requirements.endActions.onCrash = .preserve
         let definition = MachineDefinition(
@@ -89,6 +90,7 @@ struct OperationTableTests {
             scene.observe(id, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
             if row.status == .resuming { scene.apply(.resumeMachine(id)) }
         case .migrating: scene.apply(.migrateMachine(id, MigrationRequest()))
+        case .frozen: for server in scene.state.activeServers { scene.reportFreeze(of: server.id, isOver: false) }
         case .unknown: scene.reach(PoolScene.one, false)
         }
         return (scene, id)

@@ -38,6 +38,11 @@ extension PoolScene {
         return apply(.lease(server: server, session: session(of: server), .holder(report)), by: .server(server))
     }
 
+    mutating func reportFreeze(of server: ServerID, isOver: Bool) {
+        let report = HolderReport(state: .ready, seesSlots: true, asOf: state.appliedIndex, isFrozen: !isOver, freezeCount: 1)
+        if let command = state.holderReport(of: server, report) { apply(command, by: .server(server)) }
+    }
+
     @discardableResult
     mutating func fence(_ server: ServerID, session named: SessionNumber? = nil) -> CommandOutcome {
         apply(.lease(server: server, session: named ?? session(of: server), .fenced(.leaseEnded)), by: .master(Self.one))

@@ -192,6 +192,94 @@ struct ProtectionTests {
         #expect(scene.state.machines[machine]?.waitsForStart == hasSlots)
     }
 
+    @Test("a frozen machine runs again with the thaw, and the freeze is one event")
+    func followsFreeze() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runMachine(on: Self.beta)
+
+        scene.reportFreeze(of: Self.beta, isOver: false)
+        #expect(scene.state.machines[machine]?.status == .frozen)
+        scene.reportFreeze(of: Self.beta, isOver: true)
+
+        #expect(scene.state.machines[machine]?.status == .running)
+        #expect(scene.state.events.events.count { $0.kind == PoolEventKind.serverFrozen.rawValue } == 1)
+    }
+
+    @Test("a setting that ends the protection leaves an event of the machine, and an alert")
+    func announcesEnd() throws {
+        var scene = try PoolScene.protected()
+        _ = try scene.runMachine(on: Self.beta)
+
+        scene.apply(.changeSettings(PoolSettingsChange(voterLimit: 1)))
+
+        let causes = AlertCauses(scene.state, at: scene.state.poolTime)
+        let findings = causes.ofPool(lackOfRoom: nil, authorityEnd: PoolTime(milliseconds: 1 << 50))
+        #expect(scene.state.events.events.last?.kind == PoolEventKind.machineUnprotected.rawValue)
+        #expect(findings.contains { $0.cause.message.code == Message.alertProtectionEnded.code })
+    }
+
+    @Test("the pool names a server that fell silent before it confirmed new terms")
+    func namesPendingServer() throws {
+        var scene = try PoolScene.protected()
+        _ = try scene.runMachine(on: Self.beta)
+
+        scene.change(AvailabilityChange(leaseMilliseconds: 3_000))
+        scene.reach(Self.beta, false)
+
+        let server = try #require(scene.state.servers[Self.beta])
+        #expect(scene.state.protection.obstacleToRestart(from: server)?.code == Message.restartNeedsConfirmation.code)
+    }
+
+    @Test("FENCED moves a job only if its server has confirmed a lease", arguments: [false, true])
+    func movesGuardedJobs(isConfirmed: Bool) throws {
+        var scene = try PoolScene.protected()
+        let outcome = scene.apply(.createVolume(try StorageScene.volume("data")))
+        let task = try scene.task(outcome)
+        let server = try #require(scene.state.storageJobs[task]?.server)
+        _ = try scene.runMachine(on: server)
+
+        if isConfirmed { scene.confirm(server) }
+        scene.fence(server)
+
+        #expect((scene.state.storageJobs[task]?.server != server) == isConfirmed)
+    }
+
+    @Test("the slots follow the writable disks, but only while all servers can confirm that")
+    func movesSlots() throws {
+        var scene = try PoolScene.protected()
+        let second = try StorageScene.repository("disks", at: "/disks")
+        let outcome = scene.apply(.addRepository(second))
+        scene.report(try scene.task(outcome), .done(StorageFindings(identity: second.place.identity)))
+        var facts = PoolScene.sharedFacts()
+        facts.repositories.append(
+            RepositorySighting(identity: second.place.identity, capacity: Mebibytes(100_000), free: Mebibytes(100_000), canClone: true))
+        for server in scene.state.activeServers {
+            scene.apply(.serverFacts(server: server.id, session: server.session, facts), by: .server(server.id))
+        }
+        let master = Principal.master(PoolScene.one)
+        expectRefused(scene.apply(SlotCensus.move, by: master), .notAllowed)
+        scene.apply(.createMachine(try PoolScene.definition(disks: [MachineDisk("/disks/a.img"), MachineDisk("/repo/a.iso", .read)])))
+        try scene.start(VirtualMachineID(1))
+
+        scene.reach(Self.beta, false)
+        expectRefused(scene.apply(SlotCensus.move, by: master), .notAllowed)
+        scene.reach(Self.beta, true)
+        scene.apply(SlotCensus.move, by: master)
+
+        #expect(scene.state.leaseTerms?.slots?.path == "/disks/.ovm-leases")
+    }
+
+    @Test("the second of three voters gets a warning before its maintenance")
+    func warnsOfMajority() throws {
+        var scene = try PoolScene.protected()
+        let voters = scene.state.activeServers.map(\.id)
+        #expect(scene.state.majorityWarning(without: Self.beta, voters: voters) == nil)
+
+        scene.apply(.server(.numbered(PoolScene.one), .maintenance(isOn: true)))
+
+        #expect(scene.state.majorityWarning(without: Self.beta, voters: voters)?.code == Message.majorityNeedsServer.code)
+    }
+
     @Test("the pool promises no restart while no holder reaches the slots")
     func admitsLostSlots() throws {
         var scene = try PoolScene.protected()

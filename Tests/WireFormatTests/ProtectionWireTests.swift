@@ -10,7 +10,8 @@ struct ProtectionWireTests {
     @Test("each new command needs format 3, and is decoded as it was")
     func roundTripsCommands() throws {
         let reports: [LeaseReport] = [
-            .holder(HolderReport(state: .noWatchdog, seesSlots: true, asOf: LogIndex(7))), .renewal(.none), .ordered(.networkLost),
+            .holder(HolderReport(state: .noWatchdog, seesSlots: true, asOf: LogIndex(7), isFrozen: true, freezeCount: 2)), .renewal(.none),
+            .ordered(.networkLost),
             .fenced(.leaseEnded),
         ]
         let places: [AvailabilityChange.Slots?] = [
@@ -39,7 +40,7 @@ struct ProtectionWireTests {
         lease.slot = 0
         lease.renewal = LeaseRenewal.none
         lease.order = .requested
-        lease.holder = HolderReport(state: .ready, seesSlots: true, asOf: LogIndex(5))
+        lease.holder = HolderReport(state: .ready, seesSlots: true, asOf: LogIndex(5), isFrozen: true, freezeCount: 3)
         let ended = [EndedPlacement(machine: VirtualMachineID(9), epoch: PlacementEpoch(2))]
         lease.fence = ServerFence(boot: WireSamples.uuid, session: SessionNumber(1), cause: .shutDown, ended: ended)
         parts.servers[0].lease = lease

@@ -74,10 +74,14 @@ extension WireHolderReport {
         state = report.state.rawValue
         seesSlots = report.seesSlots
         asOf = report.asOf.number
+        isFrozen = report.isFrozen
+        freezeCount = report.freezeCount
     }
 
     func model() throws(WireError) -> HolderReport {
-        HolderReport(state: try WireField.choice(state, "holder.state"), seesSlots: seesSlots, asOf: LogIndex(asOf))
+        HolderReport(
+            state: try WireField.choice(state, "holder.state"), seesSlots: seesSlots, asOf: LogIndex(asOf), isFrozen: isFrozen,
+            freezeCount: freezeCount)
     }
 }
 

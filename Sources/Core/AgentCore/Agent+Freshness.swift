@@ -1,3 +1,4 @@
+import Leases
 import PoolModel
 package import PoolStateMachine
 import RaftCore
@@ -29,13 +30,28 @@ extension Agent {
             leaderlessState = nil
             return
         }
+        leases.holder.freezeExplainedAt = now.monotonic
         let newest = storedState ?? state
         let silent = newest.activeServers.filter { server in
             let heard = max(duties.lastHeard[server.id] ?? .zero, isolation.lastLed)
             return server.id != identity.server && server.isSessionOpen && now.monotonic - heard >= settings.unreachableAfter
         }.map(\.id)
-        guard leaderlessState?.silent != silent else { return }
-        leaderlessState = LeaderlessState(silent: silent, state: newest.withoutMaster(silent: silent))
+        let own = ownSight(in: newest)
+        guard leaderlessState?.silent != silent || leaderlessState?.own != own else { return }
+        leaderlessState = LeaderlessState(silent: silent, own: own, state: newest.withoutMaster(silent: silent, own: own))
+    }
+
+    /// Nil before the first listing of the domains.
+    private func ownSight(in state: PoolState) -> OwnSight? {
+        guard let domains = reconciler.list.domains else { return nil }
+        var runs: [VirtualMachineID: Bool] = [:]
+        for domain in domains {
+            guard let owner = domain.ownership, owner.pool == identity.pool, state.machines[owner.machine]?.placement?.epoch == owner.epoch
+            else { continue }
+            runs[owner.machine] = domain.state == .running
+        }
+        let holder = leases.holder.status(at: now.monotonic)
+        return OwnSight(server: identity.server, runs: runs, isFrozen: holder?.isFrozen ?? false, freezeCount: holder?.freezeCount ?? 0)
     }
 
     /// Gives the newest state that this server has to `body`. No leader needs to confirm this state.
@@ -59,5 +75,6 @@ extension Agent {
 /// A state for clients, in which the silent servers are unreachable.
 struct LeaderlessState: Sendable {
     let silent: [ServerID]
+    let own: OwnSight?
     let state: PoolState
 }

@@ -183,7 +183,7 @@ package struct Agent: Sendable {
         case .slotsRead(let number, let contents): leases.slotsRead(number, contents, at: now.monotonic, &effects)
         case .authorityMade(let authority): authorityMade(authority, &effects)
         case .transferMastership(let target): drive(.transferLeadership(target: target), &effects)
-        case .power(let input): power.take(input, at: now.monotonic)
+        case .power(let input): takePower(input, &effects)
         case .stop: beginStop(&effects)
         }
     }

@@ -23,9 +23,11 @@ struct MasterDuties: Sendable {
     var isRepositoryListDue = true
     var starts = StartSchedule()
     var maintenance = MaintenanceDriver()
+    var slots = SlotMover()
 
     mutating func mastershipChanged(at instant: MonotonicInstant) {
         isMembershipChanging = false
+        slots = SlotMover()
     }
 
     /// Whether to log now that this server's clock is wrong. That happens once a minute.
@@ -61,6 +63,11 @@ extension Agent {
         keepMembership(&effects)
         keepAuthority(&effects)
         checkPoolTime(&effects)
+        if duties.slots.isMoveDue(state, at: now.monotonic),
+            !duties.postpones(SlotCensus.move, state, as: identity.server, settings.raft, at: now.monotonic)
+        {
+            say(SlotCensus.move, as: .master(identity.server), &effects)
+        }
     }
 
     /// The master's reports that the log lacks.

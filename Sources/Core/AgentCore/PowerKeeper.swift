@@ -82,6 +82,13 @@ package struct PowerKeeper: Sendable {
 extension Agent {
     private var serverInSession: Server? { state.servers[identity.server].flatMap { $0.session == session.number ? $0 : nil } }
 
+    mutating func takePower(_ input: PowerInput, _ effects: inout [AgentEffect]) {
+        power.take(input, at: now.monotonic)
+        guard input == .serverGoesDown, let warning = state.majorityWarning(without: identity.server, voters: raft.configuration.voters)
+        else { return }
+        effects.append(.notice(.warning, warning))
+    }
+
     mutating func keepPower(_ effects: inout [AgentEffect]) {
         guard stopping == nil else { return }
         let lastLed = raft.status.leader == nil ? isolation.lastLed : now.monotonic

@@ -56,7 +56,7 @@ extension VirtualMachine {
         case .running: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .resetStatus]
         case .paused: [.stop, .unpause, .resetStatus]
         // A stop waits for the server, or replaces the present operation.
-        case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .unknown: [.stop]
+        case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .frozen, .unknown: [.stop]
         case .suspended: [.resume, .stop]
         // A domain that was kept after the end of its guest uses memory until it is stopped.
         case .error: placement == nil ? [.start, .stop, .resize, .changeDevices, .rename, .delete, .resetStatus] : [.stop]
@@ -128,7 +128,7 @@ extension VirtualMachine {
         case .poweredOff: .start
         // A domain that was kept after the end of its guest must be destroyed first.
         case .error: placement == nil ? .start : .stop
-        case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .unknown: nil
+        case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .frozen, .unknown: nil
         }
     }
 

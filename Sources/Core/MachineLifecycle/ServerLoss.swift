@@ -13,6 +13,38 @@ extension VirtualMachine {
         return step
     }
 
+    /// Takes the report that the server has frozen or thawed its protected machines. The event is that of the server.
+    package func holderReported(isFrozen: Bool, _ servers: ServerDirectory) -> MachineStep {
+        var step = MachineStep(self, servers)
+        guard let placement, placement.domain != .paused else { return step }
+        step.machine.placement?.isFrozen = isFrozen && placement.protection != .off
+        guard step.machine.status != status else { return step }
+        let name = step.server.name
+        step.explain(isFrozen ? .guestFrozenByHolder(server: name) : .guestRuns(server: name), isNoted: false)
+        return step
+    }
+
+    /// The machine as its own server shows it to readers while there is no master.
+    ///
+    /// - Parameter runs: whether its domain runs. Nil if it has none.
+    package func seenByItsServer(runs: Bool?, isFrozen: Bool, _ servers: ServerDirectory) -> VirtualMachine {
+        guard let placement else { return self }
+        let name = servers[placement.server].name
+        var shown = self
+        guard let runs else {
+            guard placement.domain == .running else { return self }
+            shown.placement?.isConfirmed = false
+            shown.cause = .domainGoneWithoutMaster(server: name)
+            return shown
+        }
+        let isHeld = isFrozen && placement.protection != .off
+        if runs { shown.placement?.domain = .running }
+        if runs || isHeld && placement.domain == .running { shown.placement?.isConfirmed = true }
+        if shown.placement?.domain == .running { shown.placement?.isFrozen = isHeld }
+        if shown.status != status { shown.cause = isHeld ? .guestFrozenByHolder(server: name) : .guestRuns(server: name) }
+        return shown
+    }
+
     /// Explains why the machine's task makes no progress: its server has begun it, and sends no reports any more.
     package func taskInterrupted(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)

@@ -30,7 +30,8 @@ package struct MachinePlacement: Hashable, Sendable {
     /// The size before a resize that the server has not confirmed. The larger of both sizes stays reserved, whatever the order is.
     package var formerSize: MachineSize?
     package var protection = PlacementProtection.off
-    /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it.
+    /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it. With the
+    /// phase `running`, the holder itself has reported the freeze.
     package var isFrozen = false
 
     package init(server: ServerID, epoch: PlacementEpoch, session: SessionNumber, domain: DomainPhase, order: PendingOperation? = nil) {

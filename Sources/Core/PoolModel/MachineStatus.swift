@@ -11,6 +11,8 @@ package enum MachineStatus: String, Hashable, Sendable, CaseIterable {
     case poweredOff = "PoweredOff"
     /// Paused by an operator or by the hypervisor.
     case paused = "Paused"
+    /// The lease of its server has ended, so the lease holder has stopped the guest.
+    case frozen = "Frozen"
     /// Its memory is being written to a saved state.
     case suspending = "Suspending"
     /// Its memory is in a saved state, and no domain of it exists.
@@ -44,6 +46,7 @@ extension VirtualMachine {
         case .off(.failed): .error
         case .suspended: .suspended
         case .deletingSavedState: .shuttingDown
+        case .placed(let placement) where placement.isConfirmed && placement.isFrozen && placement.domain == .running: .frozen
         case .placed(let placement):
             if placement.isConfirmed { placement.order?.status ?? status(of: placement.domain) } else { .unknown }
         }

@@ -128,6 +128,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case serverFenceOrdered = "server-fence-ordered"
     /// The protected machines of the server may start elsewhere.
     case serverFenced = "server-fenced"
+    /// A server has frozen its protected machines, because its lease ended.
+    case serverFrozen = "server-frozen"
     /// The server's lease holder has changed, or the ways in which it renews its lease.
     case serverLease = "server-lease"
     /// The server has reported the mainboard to which it is bound from now on.

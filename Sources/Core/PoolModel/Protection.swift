@@ -56,7 +56,7 @@ package enum LeaseProfile: String, Hashable, Sendable, CaseIterable {
 
 /// The way in which the place of the slots is chosen.
 package enum SlotChoice: String, Hashable, Sendable, CaseIterable {
-    /// The pool chooses a shared folder repository, and keeps it.
+    /// The pool chooses a shared folder repository, and follows the disks of the protected machines.
     case automatic
     /// An administrator has named the place.
     case named

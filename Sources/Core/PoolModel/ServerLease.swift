@@ -30,11 +30,18 @@ package struct HolderReport: Hashable, Sendable {
     /// The newest state that the holder follows. It has the terms of that state, and no lease of older terms. It has a lease for each
     /// placement of that state whose protection is not `off`. So the report confirms these placements.
     package let asOf: LogIndex
+    package var isFrozen: Bool
+    /// The number of freezes in this boot. It also shows a freeze that ended while the pool had no master.
+    package var freezeCount: UInt64
 
-    package init(state: HolderState = .missing, seesSlots: Bool = false, asOf: LogIndex = .zero) {
+    package init(
+        state: HolderState = .missing, seesSlots: Bool = false, asOf: LogIndex = .zero, isFrozen: Bool = false, freezeCount: UInt64 = 0
+    ) {
         self.state = state
         self.seesSlots = seesSlots
         self.asOf = asOf
+        self.isFrozen = isFrozen
+        self.freezeCount = freezeCount
     }
 }
 
@@ -47,6 +54,8 @@ package enum LeaseRenewal: String, Hashable, Sendable, CaseIterable {
     /// The server reports beats that the master does not find. One of the two has a copy of the slots, so no time frees its machines.
     case otherStorage = "other-storage"
     case none
+    /// The server does not ask the master, and its slot is empty or cannot be read. So the master cannot fence it.
+    case unknown
 }
 
 /// The reason why a server gives up its protected machines.

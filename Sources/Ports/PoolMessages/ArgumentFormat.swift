@@ -47,6 +47,7 @@ enum ArgumentFormat: Sendable {
             "both": "renews its lease through the master and on the storage", "master": "renews its lease only through the master",
             "storage": "renews its lease only on the storage", "none": "does not renew its lease",
             "other-storage": "uses other slots than the master",
+            "unknown": "does not ask for its lease, and the master finds no beat of it in the slots",
         ]),
         "console": .vocabulary(["text": "text console", "log": "console log"]),
         "noun": .vocabulary([

@@ -13,7 +13,7 @@ package struct PoolClient: Sendable {
     package var reason: String?
     /// Accepts the state of one server if there is no Server Pool Master, and receives its age; nil to get only the newest state.
     package var onOlderState: (@Sendable (OlderState) -> Void)?
-    /// Receives the warning that a start has taken away the room for one failure.
+    /// Receives a warning, for example that a start has taken away the room for one failure.
     package var onWarning: (@Sendable (FindingDocument) -> Void)?
 
     package init(_ query: FailoverClient, reason: String? = nil) {

@@ -22,6 +22,7 @@ package actor AlertDuty: AlertPort {
         let pool: String
         let server: String
         let isMaster: Bool
+        let hasFrozen: Bool
     }
 
     /// The deliveries by one way.
@@ -153,9 +154,10 @@ package actor AlertDuty: AlertPort {
         let read = await pool.read(.stale) { [server] state, context in
             Desk(
                 table: state.alerts, pool: state.pool?.name ?? "", server: state.servers[server]?.name.text ?? server.description,
-                isMaster: context.mastership.isMaster)
+                isMaster: context.mastership.isMaster, hasFrozen: state.hasUnreportedFreeze)
         }
         guard case .value(let desk, _) = read else { return nil }
+        if desk.hasFrozen { changeOwnAlert { $0.noteFreeze() } }
         return desk
     }
 

@@ -11,6 +11,8 @@ struct LostMajority: Sendable {
         var endedAt: Int64?
         /// The ways that have carried the present state of the alert.
         var sent: [String] = []
+        /// True if the server has frozen its machines meanwhile.
+        var hasFrozen: Bool?
     }
 
     /// An election takes a second, and the restart of all agents a few.
@@ -37,11 +39,20 @@ struct LostMajority: Sendable {
         record = isOpen ? record.map { Record(since: $0.since, endedAt: start.wall.milliseconds) } : Record(since: start.wall.milliseconds)
     }
 
+    /// Adds a freeze to the open alert, which is then sent again.
+    mutating func noteFreeze() {
+        guard record?.endedAt == nil, record?.hasFrozen == nil else { return }
+        record?.hasFrozen = true
+        record?.sent = []
+    }
+
     func alert(of server: String, ways: [AlertWay]) -> Alert? {
         record.map { record in
             Alert(
                 id: 0,
-                cause: AlertCause(Self.subject, .critical, .alertNoMaster(server: server), since: PoolTime(milliseconds: record.since)),
+                cause: AlertCause(
+                    Self.subject, .critical, .alertNoMaster(server: server, frozen: record.hasFrozen == true),
+                    since: PoolTime(milliseconds: record.since)),
                 endedAt: record.endedAt.map(PoolTime.init), revision: 0, unsent: ways.filter { !record.sent.contains($0.rawValue) })
         }
     }

@@ -52,7 +52,8 @@ extension PoolDocument {
             case .blocked, .fenced: state.blockedReason(of: server)?.words
             case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0.words)" }
             case .maintenance, .active: state.faultOfProtection(on: server)?.words
-            case .dead, .joining, .stopped: nil
+            case .stopped: state.obstacleToRestart(from: server)?.words
+            case .dead, .joining: nil
             }
         }
         for server in sorted {
@@ -131,6 +132,13 @@ extension ServerFacts {
     fileprivate var cardsBehindBridges: [NetworkInterfaceCard] {
         let used = Set(bridges.flatMap(\.cards))
         return cards.filter { used.contains($0.name) }
+    }
+}
+
+extension FindingDocument {
+    package init(_ message: Message) {
+        let shown = message.shown
+        self.init(cause: shown.sentence ?? "", code: message.code, remedy: shown.remedy)
     }
 }
 

@@ -46,7 +46,8 @@ package enum ServerStatusWord: String, CaseIterable {
 extension PoolView {
     /// The reason why a server does not work, or what an operator must do then. Nil if it works.
     package func blockedReason(of server: Server) -> Message? {
-        switch ServerStatusWord(server) {
+        if server.blockedReason == nil, let obstacle = obstacleToRestart(from: server) { return obstacle }
+        return switch ServerStatusWord(server) {
         case .blocked: server.blockedReason
         case .dead where server.mustJoinAgain: .excludedByRecovery(server: server.name)
         case .dead: .rebootOrRemove(server: server.name)
@@ -89,6 +90,9 @@ extension ServerDocument {
         let (reasons, away) = (server.maintenance.rebootReasons, state.machines(awayFrom: server))
         rebootReasons = reasons.isEmpty ? nil : reasons.map(\.rawValue)
         isGoingDown = server.maintenance.isGoingDown ? true : nil
+        if server.isInMaintenance || server.maintenance.isGoingDown, let voters {
+            majorityWarning = state.majorityWarning(without: server.id, voters: voters).map { FindingDocument($0) }
+        }
         evacuated = away.isEmpty ? nil : away.map(\.name).sorted().map(\.text)
     }
 

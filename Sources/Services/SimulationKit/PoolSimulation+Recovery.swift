@@ -115,7 +115,7 @@ extension PoolSimulation {
             case .suspended:
                 if !running.isEmpty { return "Virtual machine \(machine.name) is Suspended, but a domain of it runs." }
             case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .paused, .suspending, .resuming, .migrating,
-                .unknown:
+                .frozen, .unknown:
                 return "Virtual machine \(machine.name) is \(machine.status.rawValue): \(machine.cause.words)"
             }
         }

@@ -132,7 +132,8 @@ final class SimulatedBackups {
         if works(on: server).count > BackupLimits.jobsOfServer { return "Server \(server.id) runs too many backups." }
         let machines = all.compactMap(\.machine)
         if Set(machines).count < machines.count { return "Two backups of one machine run at once." }
-        return pool.checks.reference.servers[server.id]?.lease.fence == nil
+        let state = pool.checks.reference
+        return state.servers[server.id]?.lease.fence == nil || !state.backups.jobs(on: server.id).isEmpty
             ? nil : "The fenced server \(server.id) writes to the backup target."
     }
 

@@ -26,6 +26,7 @@ export function maintenanceNote(server, view) {
   const others = servers.filter((other) => other.isReachable && other.id !== server.id);
   if (2 * others.length <= servers.length)
     return `${name} is empty. But too few other servers are on: without ${name}, nothing in the pool can be changed.`;
+  if (server.majorityWarning) return `${name} is empty. ${server.majorityWarning.cause}`;
   const isMaster = server.isMaster || view.master === name;
   return `${name} is empty. You can switch it off now.${isMaster ? " Another server then becomes the master by itself." : ""}`;
 }

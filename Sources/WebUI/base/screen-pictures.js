@@ -18,7 +18,7 @@ const LONGEST_LOOK = 12000;
 export const socketAddress = (name, kind) =>
   `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/v1/vms/${part(name)}/${kind}`;
 
-const WITH_CONSOLE = ["Running", "Paused", "Pausing", "Unpausing", "ShuttingDown", "Rebooting", "Migrating", "Initializing"];
+const WITH_CONSOLE = ["Running", "Paused", "Frozen", "Pausing", "Unpausing", "ShuttingDown", "Rebooting", "Migrating", "Initializing"];
 /** @param {API.Machine} machine */
 export const hasConsole = ({ server, status }) => Boolean(server) && WITH_CONSOLE.includes(status);
 

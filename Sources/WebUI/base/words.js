@@ -81,6 +81,7 @@ const MACHINE_STATUSES = {
   Running: ["Running", "running", "good"],
   PoweredOff: ["Off", "off", "quiet"],
   Paused: ["Paused", "paused", "held"],
+  Frozen: ["Frozen", "paused", "bad"],
   Suspended: ["Suspended", "suspended", "held"],
   Error: ["Error", "error", "bad"],
   Unknown: ["Unknown", "unknown", "warn"],
@@ -147,7 +148,7 @@ export const machineStatus = (machine) =>
  * @param {MachineState} machine
  */
 export const needsAttention = (machine) =>
-  machine.status === "Error" || machine.status === "Unknown" || Boolean(machine.blockedReason) || Boolean(machine.unmanagedDomains?.length);
+  ["Error", "Unknown", "Frozen"].includes(machine.status) || Boolean(machine.blockedReason) || Boolean(machine.unmanagedDomains?.length);
 
 /** @type {{ [kind in API.Task["kind"]]?: string }} */
 const TASKS = {

@@ -42,6 +42,7 @@ const SUBJECTS = {
   server: ["Server", "/ui/servers"],
   lease: ["Leases", "/ui/servers"],
   machines: ["Protected machines", "/ui/vms?status=attention"],
+  protection: ["Protection", "/ui/vms"],
   room: ["Room for a failure", "/ui/servers?tab=failures"],
   repository: ["Storage", "/ui/storage?tab=repositories"],
   reboot: ["Rolling reboot", "/ui/servers"],

@@ -119,7 +119,7 @@ export function Layout({ children, openPalette, onLogOut }) {
   const session = useSession();
   const [first = ""] = readRoute().path;
   const chosen = first === "new-machine" ? "vms" : first;
-  const trouble = view.census.count((machine) => machine.status === "Error" || machine.status === "Unknown");
+  const trouble = view.census.count((machine) => ["Error", "Unknown", "Frozen"].includes(machine.status));
   return html`
     <a class="skip" href="#content">
       Skip to the content

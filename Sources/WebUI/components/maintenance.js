@@ -42,6 +42,7 @@ export function MaintenanceDialog({ server, view, onClose }) {
       <div class="fields">
         <${ProblemBox} problem=${problem ?? failure} />
         <p>No machine starts on ${name} during its maintenance. Its machines run on until they leave.</p>
+        ${plan?.majorityWarning && html`<p role="alert">${withRemedy(plan.majorityWarning.cause, plan.majorityWarning.remedy)}</p>`}
         ${staying.length > 0 && html`
           <h3>${count(staying.length, "machine")} cannot leave</h3>
           <${Staying} machines=${staying} />

@@ -13,6 +13,7 @@ const RENEWALS = {
   storage: "renewed only on the storage",
   "other-storage": "renewed on other storage than the master reads",
   none: "not renewed",
+  unknown: "no beat found in the slots",
 };
 
 /**

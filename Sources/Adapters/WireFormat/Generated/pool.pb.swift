@@ -2952,6 +2952,10 @@ nonisolated struct WireHolderReport: Sendable {
 
   var asOf: UInt64 = 0
 
+  var isFrozen: Bool = false
+
+  var freezeCount: UInt64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -15867,7 +15871,7 @@ nonisolated extension WireAvailabilityChange: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireHolderReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".HolderReport"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{3}sees_slots\0\u{3}as_of\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{3}sees_slots\0\u{3}as_of\0\u{3}is_frozen\0\u{3}freeze_count\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15878,6 +15882,8 @@ nonisolated extension WireHolderReport: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 1: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.seesSlots) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.asOf) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.freezeCount) }()
       default: break
       }
     }
@@ -15893,6 +15899,12 @@ nonisolated extension WireHolderReport: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.asOf != 0 {
       try visitor.visitSingularUInt64Field(value: self.asOf, fieldNumber: 3)
     }
+    if self.isFrozen != false {
+      try visitor.visitSingularBoolField(value: self.isFrozen, fieldNumber: 4)
+    }
+    if self.freezeCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.freezeCount, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -15900,6 +15912,8 @@ nonisolated extension WireHolderReport: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.state != rhs.state {return false}
     if lhs.seesSlots != rhs.seesSlots {return false}
     if lhs.asOf != rhs.asOf {return false}
+    if lhs.isFrozen != rhs.isFrozen {return false}
+    if lhs.freezeCount != rhs.freezeCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -11,6 +11,8 @@ struct HolderContact: Sendable {
     private var status: HolderStatus?
     private var heardAt: MonotonicInstant
     private var sawSlotsAt: MonotonicInstant
+    /// The last time at which the holder was not frozen, or no master could have thawed it.
+    var freezeExplainedAt: MonotonicInstant
     private let firstNumber: UInt64
     private var nextNumber: UInt64
     /// The last configuration, and the time at which it was sent.
@@ -25,6 +27,7 @@ struct HolderContact: Sendable {
         nextNumber = firstNumber
         heardAt = now
         sawSlotsAt = now
+        freezeExplainedAt = now
     }
 
     var wasHeard: Bool { status != nil }
@@ -43,6 +46,7 @@ struct HolderContact: Sendable {
             heardAt = now
         }
         if new.seesSlots { sawSlotsAt = now }
+        if !new.isFrozen { freezeExplainedAt = now }
         guard let former = status else { return true }
         return new.isFrozen || former.isFrozen || new.freezeCount != former.freezeCount
     }
@@ -96,8 +100,12 @@ struct HolderContact: Sendable {
     func report(of server: Server, at now: MonotonicInstant) -> HolderReport? {
         guard !isMissing(at: now) else { return HolderReport() }
         guard let status, status.session == server.session, !status.isReleased else { return nil }
+        // A new master thaws at once. Only a freeze that lasts is worth a change of each machine.
+        if status.isFrozen, now - freezeExplainedAt < LeaseTiming.interval * 3 { return nil }
         let seesSlots = status.seesSlots || server.lease.holder.seesSlots && now - sawSlotsAt < Self.patience
-        return HolderReport(state: status.hasWatchdog ? .ready : .noWatchdog, seesSlots: seesSlots, asOf: status.asOf)
+        return HolderReport(
+            state: status.hasWatchdog ? .ready : .noWatchdog, seesSlots: seesSlots, asOf: status.asOf, isFrozen: status.isFrozen,
+            freezeCount: status.freezeCount)
     }
 }
 
@@ -121,15 +129,15 @@ extension HolderConfiguration {
         self.init(
             owner: SlotOwner(pool: identity.pool, generation: identity.generation, server: server.id), asOf: state.appliedIndex,
             session: server.session, terms: terms, slot: terms?.slots?.isSeen(in: facts) == true ? server.lease.slot : nil,
-            needsLease: exempt.count < machines.count || hasJobs || fence?.isLeft(among: domains, of: identity.pool) == true,
+            needsLease: exempt.count < machines.count || fence?.isLeft(among: domains, of: identity.pool) == true,
             unprotected: exempt + foreign, hasStorageJobs: hasJobs, fenced: fence?.session, logIndex: logIndex)
     }
 }
 
 extension PoolState {
-    /// Whether the storage jobs of a server need its lease. FENCED gives them to other servers.
+    /// Whether the storage jobs of a server need its lease. FENCED gives them to other servers only together with a protected machine.
     func guardsStorageJobs(on server: Server) -> Bool {
-        leaseTerms != nil && (server.lease.holder.state == .ready || !protectedMachines(on: server.id).isEmpty)
+        leaseTerms != nil && machines(on: server.id).contains { machines[$0]?.placement?.protection != .off }
     }
 }
 

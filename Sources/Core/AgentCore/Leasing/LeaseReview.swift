@@ -68,6 +68,11 @@ struct LeaseReview: Sendable {
         // The next master may get no request of this server. So the finding stays in the log until the beats are back.
         if slots.elsewhere.contains(server.id) || server.lease.renewal == .otherStorage && !beats { return .otherStorage }
         guard asks && (beats || terms.slots == nil) || now - began >= length else { return nil }
+        if !asks, !beats, terms.slots != nil,
+            slots.content(of: server.lease.slot) == .empty || !isRecent(slots.lastReadEnd, within: length, at: now)
+        {
+            return .unknown
+        }
         return asks ? (beats ? .both : .master) : (beats ? .storage : LeaseRenewal.none)
     }
 

@@ -12,6 +12,7 @@ extension Message {
     package static let hiddenMachineDoesNotFit = Message(code: "hidden-machine-does-not-fit")
     package static let machineDoesNotFit = Message(code: "machine-does-not-fit")
     package static let majorityHasTooFewVoters = Message(code: "majority-has-too-few-voters")
+    package static let majorityNeedsServer = Message(code: "majority-needs-server")
     package static let majorityNeedsServers = Message(code: "majority-needs-servers")
     package static let noOtherServerIsAllowed = Message(code: "no-other-server-is-allowed")
     package static let roomIsLacking = Message(code: "room-is-lacking")

@@ -14,6 +14,7 @@ package struct AlertCauses {
     private static let plannedAbsence = Duration.seconds(30 * 60)
     private static let failedRebootLifetime = Duration.seconds(24 * 3_600)
     private static let fenceMemory = Duration.seconds(10)
+    private static let protectionMemory = Duration.seconds(600)
     private static let mostNames = 8
 
     private let state: PoolState
@@ -35,7 +36,8 @@ package struct AlertCauses {
         let servers = state.activeServers.compactMap(finding)
         let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd), secrets]
         let backups = state.backupFindings(at: time) + [Self.failedRestoreTests(in: state)].compactMap(\.self)
-        return servers + leases + repositories + deliveries + backups + others.compactMap(\.self)
+        let protection = leases + [freezes, endedProtection].compactMap(\.self)
+        return servers + protection + repositories + deliveries + backups + others.compactMap(\.self)
     }
 
     /// The findings that only a server itself can make.
@@ -126,7 +128,33 @@ package struct AlertCauses {
         }
     }
 
+    /// A freeze is usually over when a master learns of it. Only its event is left then.
+    private var freezes: AlertFinding? {
+        let recent = objects(of: .serverFrozen, within: Self.fenceMemory)
+        let names = state.activeServers.filter { server in
+            recent.contains(server.name.text) || isUp(server) && server.lease.holder.isFrozen && server.lease.order == nil
+        }.map(\.name).sorted()
+        guard !names.isEmpty else { return nil }
+        let message = Message.alertMachinesFrozen(servers: Array(names.prefix(Self.mostNames)), rest: max(0, names.count - Self.mostNames))
+        return AlertFinding("lease/frozen", .critical, message, extent: names.count, hold: .zero)
+    }
+
+    private func objects(of kind: PoolEventKind, within age: Duration) -> Set<String> {
+        Set(state.events.newest { $0.time + age > time }.filter { $0.kind == kind.rawValue }.map(\.object))
+    }
+
     // MARK: Machines
+
+    /// The operator may want the new state, so the alert ends by itself.
+    private var endedProtection: AlertFinding? {
+        let names = objects(of: .machineUnprotected, within: Self.protectionMemory).compactMap { VirtualMachineName($0) }.sorted()
+        let machines = names.compactMap { state.machine(named: $0) }.filter { $0.placement?.protection == .off && $0.protection != .off }
+        guard state.settings.availability.isOn, let first = machines.first else { return nil }
+        let message = Message.alertProtectionEnded(
+            vms: machines.prefix(Self.mostNames).map(\.name), rest: max(0, machines.count - Self.mostNames),
+            reason: state.protection.obstacle(to: first))
+        return AlertFinding("protection", .warning, message, extent: machines.count, hold: .seconds(10))
+    }
 
     private var machinesDown: AlertFinding? {
         let stuck = state.machines.values.filter { machine in

@@ -104,7 +104,9 @@ enum BackupCommands {
     /// A job stays with its server until the session has ended. An unreachable server may still write to the target.
     private static func watch(_ running: BackupJob, on server: Server, _ state: inout PoolState) {
         var job = running
-        guard server.isSessionOpen, server.session == job.session, !server.isRemoved else {
+        // If FENCED leaves a job with its server, it gives the job the session number that it uses up.
+        let mayWork = server.isSessionOpen || server.lease.fence != nil && server.death == nil
+        guard mayWork, server.session == job.session, !server.isRemoved else {
             state.backups.noteInterruption(at: job.target)
             return endAttempt(of: job, &state)
         }

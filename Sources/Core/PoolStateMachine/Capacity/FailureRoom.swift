@@ -117,6 +117,11 @@ extension PoolView {
         return room
     }
 
+    /// The warning before a server is switched off. Nil if the majority would remain.
+    package func majorityWarning(without server: ServerID, voters: [ServerID]) -> Message? {
+        state.majorityWarning(without: server, voters: voters)
+    }
+
     /// The servers whose failure would leave no majority of the voters, by name.
     package func serversThatTheMajorityNeeds(voters: [ServerID]) -> [ServerName] {
         let heard = voters.filter { state.servers[$0] != nil && directory[$0].isHeard }

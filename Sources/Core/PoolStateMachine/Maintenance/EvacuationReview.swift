@@ -129,6 +129,14 @@ extension PoolState {
         guard left * 2 <= voters.count else { return nil }
         return .rebootLosesMajority(server: directory[server].name, left: left, voters: voters.count)
     }
+
+    /// The warning before a server is switched off. Voters in maintenance count as gone, because they may be switched off at any time.
+    package func majorityWarning(without server: ServerID, voters: [ServerID]) -> Message? {
+        guard activeServers.count > 1, voters.contains(server), directory[server].isHeard,
+            majorityObstacle(without: server, voters: voters, isFollowing: { servers[$0]?.isInMaintenance == false }) != nil
+        else { return nil }
+        return .majorityNeedsServer(server: directory[server].name, voters: voters.count)
+    }
 }
 
 // The forecasts name all machines of a server. So readers of a part of the pool get none.

@@ -76,6 +76,8 @@ enum Authorisation {
             case .lease(_, _, .renewal), .lease(_, _, .ordered), .lease(_, _, .fenced): return true
             // Machines leave a server that has lost their repository.
             case .machine(.numbered, .migrate), .machine(.numbered, .stop(.destroy)): return state.leaseTerms != nil
+            // An administrator may have named a place meanwhile, or a server may have failed.
+            case .changeSettings: return entry.command == SlotCensus.move && SlotCensus(of: state).destination(in: state) != nil
             case .backup(.runPlan), .backup(.begin): return true
             case .maintain(.advance), .maintain(.giveUp): return true
             case .machine(.numbered, .snapshot(.advance)): return true

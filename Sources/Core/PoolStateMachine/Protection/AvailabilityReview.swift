@@ -68,19 +68,9 @@ struct AvailabilityReview {
 
     // MARK: The place of the slots
 
-    /// The folder repository that the most servers see. More than half of the servers that run machines must see it, and at least two.
-    func automaticPlace() -> SlotPlace? {
-        let hosts = state.servers.values.filter { !$0.isRemoved && $0.roles.contains(.virtualMachine) }
-        guard hosts.contains(where: { $0.lease.holder.state != .missing }) else { return nil }
-        var best: (place: RepositoryPlace, servers: Int)?
-        for repository in state.repositories.values.sorted(by: { $0.id < $1.id }) where Self.mayHoldSlots(repository) {
-            let servers = hosts.count { $0.sees(repository.place.identity) }
-            if servers > best?.servers ?? max(1, hosts.count / 2) { best = (repository.place, servers) }
-        }
-        return best.map { .repository($0.place) }
-    }
+    func automaticPlace() -> SlotPlace? { SlotCensus(of: state).best(in: state).map { .repository($0) } }
 
-    private static func mayHoldSlots(_ repository: Repository) -> Bool { repository.place.kind == .folder && repository.job == nil }
+    static func mayHoldSlots(_ repository: Repository) -> Bool { repository.place.kind == .folder && repository.job == nil }
 
     private func place(in reference: RepositoryReference) throws(Refused) -> SlotPlace {
         let repository = try state.storage.existing(reference)

@@ -40,8 +40,13 @@ enum LeaseCommands {
     static func release(_ server: Server, _ state: inout PoolState) {
         guard let terms = state.leaseTerms, terms.slots == nil else { return }
         let (holder, index) = (server.lease.holder, state.appliedIndex)
-        state.serverTable.changeLease(of: server.id, at: index) { $0.holder = HolderReport(state: holder.state) }
-        for var machine in state.protectedMachines(on: server.id).compactMap({ state.machines[$0] }) {
+        state.serverTable.changeLease(of: server.id, at: index) {
+            $0.holder = HolderReport(state: holder.state, freezeCount: holder.freezeCount)
+        }
+        let protected = state.protectedMachines(on: server.id)
+        guard !protected.isEmpty else { return }
+        state.context.note(.server, server.name.text, .serverLease, .protectionEndedWithAgent(server: server.name))
+        for var machine in protected.compactMap({ state.machines[$0] }) {
             machine.placement?.protection = .wanted(since: index)
             state.machines.store(machine, at: index)
         }
@@ -51,7 +56,9 @@ enum LeaseCommands {
         let (known, index) = (server.lease.holder, state.appliedIndex)
         let taken = Set(state.servers.values.filter { !$0.isRemoved }.compactMap(\.lease.slot))
         state.serverTable.changeLease(of: server.id, at: index) { lease in
-            lease.holder = HolderReport(state: report.state, seesSlots: report.seesSlots, asOf: min(report.asOf, index))
+            lease.holder = HolderReport(
+                state: report.state, seesSlots: report.seesSlots, asOf: min(report.asOf, index), isFrozen: report.isFrozen,
+                freezeCount: max(report.freezeCount, known.freezeCount))
             if lease.slot == nil, report.state != .missing { lease.slot = (0..<PoolLimits.servers).first { !taken.contains($0) } }
         }
         var news: [Message] = []
@@ -65,6 +72,24 @@ enum LeaseCommands {
         }
         if !confirmed.isEmpty { news.append(.machinesNowProtected(server: server.name, count: confirmed.count)) }
         if !news.isEmpty { state.context.note(.server, server.name.text, .serverLease, .sequence(news)) }
+        followFreeze(report, of: server, &state)
+    }
+
+    /// - Parameter server: as it was before the report.
+    private static func followFreeze(_ report: HolderReport, of server: Server, _ state: inout PoolState) {
+        let known = server.lease.holder
+        if report.freezeCount > known.freezeCount {
+            // A fence has its own alert. FENCED deletes the last report.
+            let isOfFence = server.lease.order != nil || known.state == .missing
+            state.context.note(
+                .server, server.name.text, isOfFence ? .serverLease : .serverFrozen,
+                .serverHasFrozen(server: server.name, ended: !report.isFrozen))
+        } else if known.isFrozen, !report.isFrozen, report.state != .missing {
+            state.context.note(.server, server.name.text, .serverLease, .serverHasThawed(server: server.name))
+        }
+        guard report.isFrozen != known.isFrozen else { return }
+        let directory = state.directory
+        state.machines.commit(on: server.id, &state.context) { $0.holderReported(isFrozen: report.isFrozen, directory) }
     }
 
     private static func take(_ renewal: LeaseRenewal, of server: Server, _ state: inout PoolState) {
@@ -103,6 +128,12 @@ enum LeaseCommands {
         state.machines.forgetLeftovers(on: server, servers, &state.context)
         state.machines.commit(on: server.id, &state.context) { $0.serverLost(directory) }
         state.machines.leaveSavedStates(to: server.id, .wasFenced, servers, &state.context)
-        state.storage.moveJobs(from: server.id, state.surroundings, &state.context)
+        guard freed.isEmpty else { return state.storage.moveJobs(from: server.id, state.surroundings, &state.context) }
+        // Without a protected machine the jobs ran without a lease, and may still write (fencing: storage jobs).
+        state.storage.explainJobs(of: server.id, state.surroundings, &state.context)
+        for var job in state.backups.jobs(on: server.id) {
+            job.session = server.session.next
+            state.backups.store(job)
+        }
     }
 }

@@ -6,7 +6,8 @@ import PoolModel
 /// A fault never switches a confirmed protection off: storage and holders fail just when protection is needed. Only a decision does that.
 struct ProtectionKeeper {
     private enum Subject {
-        /// With the placement and the disks from before the command.
+        /// With the placement and the disks from before the command. A machine that is off counts as protected if a start would
+        /// protect it.
         case machine(VirtualMachineID, PlacementEpoch?, wasProtected: Bool, [MachineDisk])
         /// With the storage that the server saw before the command.
         case facts(ServerID, SeenStorage)
@@ -26,6 +27,9 @@ struct ProtectionKeeper {
         }
     }
 
+    /// One command names at most so many machines in events, so that it does not displace the whole history.
+    private static let mostEvents = 100
+
     private let subject: Subject
     private let terms: LeaseTerms?
     private let wasAvailable: Bool
@@ -41,19 +45,24 @@ struct ProtectionKeeper {
     private static func subject(of command: PoolCommand, _ state: PoolState) -> Subject? {
         func machine(_ reference: MachineReference) -> Subject? {
             guard state.leaseTerms != nil, let found = state.machine(reference) else { return nil }
-            return .machine(found.id, found.placement?.epoch, wasProtected: found.placement?.protection == .on, found.openDisks)
+            let wasProtected = found.placement.map { $0.protection != .off } ?? state.protection.wouldProtect(found)
+            return .machine(found.id, found.placement?.epoch, wasProtected: wasProtected, found.openDisks)
         }
         switch command {
         case .machine(let reference, .start), .machine(let reference, .resume), .machine(let reference, .change),
             .machine(let reference, .changeDevice), .machine(let reference, .snapshot(.advance)):
             return machine(reference)
         case .observed(let id, _, _, _, _), .migrationReported(let id, _, _, _, _): return machine(.numbered(id))
-        case .storageReported(let job, _, _, _, _) where state.storageJobs[job]?.moveStep?.guest != nil:
-            return state.storageJobs[job]?.moveStep?.guest.flatMap { machine(.numbered($0.machine)) }
+        case .storageReported(let job, _, _, _, _):
+            let step = state.storageJobs[job]?.moveStep
+            if let guest = step?.guest { return machine(.numbered(guest.machine)) }
+            guard case .copy(let move)? = step, let volume = state.volumes[move.volumes.old], let id = state.machines(having: volume).first
+            else { return .pool }
+            return machine(.numbered(id))
         case .hello(let hello): return .facts(hello.server, SeenStorage(state.servers[hello.server]?.facts))
         case .serverFacts(let id, _, _): return .facts(id, SeenStorage(state.servers[id]?.facts))
         case .lease(let id, _, .holder): return .holder(id)
-        case .changeSettings, .join, .recoverPool, .server(_, .remove), .server(_, .declareDead), .repository(_, .remove), .storageReported:
+        case .changeSettings, .join, .recoverPool, .server(_, .remove), .server(_, .declareDead), .repository(_, .remove):
             return .pool
         default: return nil
         }
@@ -77,16 +86,21 @@ struct ProtectionKeeper {
                 affected = seen == SeenStorage(state.servers[id]?.facts) ? [id] : state.servers.keys.sorted()
             }
         }
+        var eventsLeft = state.settings.availability.isOn ? Self.mostEvents : 0
         for server in affected {
             if hasNewTerms, state.servers[server]?.lease.order != nil || state.servers[server]?.lease.renewal != nil {
                 state.serverTable.changeLease(of: server, at: state.appliedIndex) { ($0.order, $0.renewal) = (nil, nil) }
             }
             for var machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
+                let wasProtected = machine.placement?.protection != .off
                 // The lease of the former terms says nothing about the new ones.
                 if hasNewTerms, machine.placement?.protection != .off { machine.placement?.protection = .wanted(since: state.appliedIndex) }
                 let protection = isAvailable ? Self.protection(of: machine, state) : .off
                 machine.placement?.protection = protection
                 state.machines.store(machine, at: state.appliedIndex)
+                guard wasProtected, protection == .off, eventsLeft > 0 else { continue }
+                eventsLeft -= 1
+                Self.noteEnd(of: machine, &state)
             }
         }
     }
@@ -94,19 +108,28 @@ struct ProtectionKeeper {
     private func follow(
         _ id: VirtualMachineID, formerEpoch: PlacementEpoch?, wasProtected: Bool, formerDisks: [MachineDisk], _ state: inout PoolState
     ) {
-        guard wasAvailable, var machine = state.machines[id], let placement = machine.placement else { return }
+        guard wasAvailable, var machine = state.machines[id] else { return }
+        guard let placement = machine.placement else {
+            if wasProtected, machine.openDisks != formerDisks, !state.protection.wouldProtect(machine) { Self.noteEnd(of: machine, &state) }
+            return
+        }
         let added = machine.openDisks.added(to: formerDisks).map(\.path)
         let hasLocalDisk = !added.isEmpty && state.protection.unsharedDisk(of: machine) { !added.contains($0) } != nil
         var protection = hasLocalDisk ? .off : Self.protection(of: machine, state)
         // No domain of a new placement has run, and its server unpauses none without a lease. So the server need not confirm it.
         if placement.epoch != formerEpoch, protection != .off, let terms,
-            let holder = state.servers[placement.server]?.lease.holder, holder.asOf >= terms.since
+            let holder = state.servers[placement.server]?.lease.holder, holder.asOf >= terms.since,
+            !state.protection.hasUnguardedJobs(on: placement.server)
         {
             protection = .on
         }
         machine.placement?.protection = protection
         state.machines.store(machine, at: state.appliedIndex)
-        guard wasProtected, protection == .off, machine.protection != .off else { return }
+        if wasProtected, protection == .off { Self.noteEnd(of: machine, &state) }
+    }
+
+    private static func noteEnd(of machine: VirtualMachine, _ state: inout PoolState) {
+        guard machine.protection != .off else { return }
         let reason = state.protection.obstacle(to: machine)
         state.context.note(machine, .machineUnprotected, .protectionEnded(vm: machine.name, reason: reason))
     }

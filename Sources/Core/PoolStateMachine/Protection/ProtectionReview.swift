@@ -61,8 +61,28 @@ package struct ProtectionReview {
         return .holderWithoutSlots(server: server.name, path: slots.path)
     }
 
+    /// The reason why machines of a silent server will not start elsewhere, although they should be protected. Nil if there is none.
+    package func obstacleToRestart(from server: Server) -> Message? {
+        guard !state.directory[server.id].isHeard, server.death == nil, server.lease.fence == nil, !server.mustJoinAgain,
+            server.lease.renewal != .storage, let terms
+        else { return nil }
+        if server.lease.renewal == .unknown || server.lease.renewal == .otherStorage, let slots = terms.slots,
+            !machines(on: server.id).isEmpty
+        {
+            return .restartNeedsBeat(server: server.name, path: slots.path)
+        }
+        let pending = state.machines(on: server.id).contains { if case .wanted? = protection(of: $0) { true } else { false } }
+        return pending && server.isSessionOpen ? .restartNeedsConfirmation(server: server.name) : nil
+    }
+
     /// The machines that FENCED would free, by number.
     func machines(on server: ServerID) -> [VirtualMachineID] { state.machines(on: server).filter { protection(of: $0) == .on } }
+
+    /// Whether the server may work on storage without a lease. It must then confirm its first protected machine, because FENCED moves
+    /// the jobs with that machine.
+    func hasUnguardedJobs(on server: ServerID) -> Bool {
+        !(state.storageJobs(on: server).isEmpty && state.backups.jobs(on: server).isEmpty) && machines(on: server).isEmpty
+    }
 
     private func protection(of id: VirtualMachineID) -> PlacementProtection? { state.machines.stored(id)?.machine.placement?.protection }
 
@@ -79,7 +99,10 @@ package struct ProtectionReview {
         guard state.formatVersion >= Self.format, let server = state.servers[id], server.isSessionOpen else { return nil }
         let known = server.lease.holder
         let hasNewTerms = report.state == .ready && terms.map { known.asOf < $0.since && $0.since <= report.asOf } == true
-        guard report.state != known.state || report.seesSlots != known.seesSlots || hasNewTerms || !confirmed(by: report, on: id).isEmpty
+        let hasFreezeChanged = report.isFrozen != known.isFrozen || report.freezeCount > known.freezeCount
+        guard
+            report.state != known.state || report.seesSlots != known.seesSlots || hasNewTerms || hasFreezeChanged
+                || !confirmed(by: report, on: id).isEmpty
         else { return nil }
         return .lease(server: id, session: server.session, .holder(report))
     }

@@ -11,6 +11,8 @@ struct ServerTable: Sendable {
     private(set) var unmanagedDomainServers: [VirtualMachineID: [ServerID]] = [:]
     /// False only in a copy for readers, while there is no master.
     private var hasMaster = true
+    /// True only in such a copy.
+    private(set) var hasUnreportedFreeze = false
 
     init() {}
 
@@ -202,7 +204,7 @@ struct ServerTable: Sendable {
             $0.lease.fence = fence
             $0.lease.order = nil
             $0.lease.renewal = nil
-            $0.lease.holder = HolderReport()
+            $0.lease.holder = HolderReport(freezeCount: $0.lease.holder.freezeCount)
         }
     }
 
@@ -221,6 +223,13 @@ struct ServerTable: Sendable {
     mutating func showWithoutMaster(silent: [ServerID]) {
         hasMaster = false
         for server in silent { all[server]?.isReachable = false }
+    }
+
+    /// Changes a copy for readers, while there is no master.
+    mutating func show(_ own: OwnSight) {
+        all[own.server]?.lease.holder.isFrozen = own.isFrozen
+        hasUnreportedFreeze = own.freezeCount > all[own.server]?.lease.holder.freezeCount ?? 0
+        if hasUnreportedFreeze { all[own.server]?.lease.holder.freezeCount = own.freezeCount }
     }
 
     // MARK: Unmanaged domains

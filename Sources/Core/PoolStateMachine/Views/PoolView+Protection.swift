@@ -1,3 +1,4 @@
+import MachineLifecycle
 package import PoolModel
 
 // These obstacles name only servers, the slots, and the machine itself. All readers may see them.
@@ -15,6 +16,11 @@ extension PoolView {
 
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
     package func obstacleToProtection(of machine: VirtualMachine) -> Message? { state.protection.obstacle(to: machine) }
+
+    /// The reason why machines of a silent server will not start elsewhere, although they should be protected. Nil if there is none.
+    package func obstacleToRestart(from server: Server) -> Message? {
+        directory[server.id].hasMaster ? state.protection.obstacleToRestart(from: server) : nil
+    }
 
     /// The number of the protected machines on a server that the reader sees.
     package func countProtected(on server: ServerID) -> Int { state.protectedMachines(on: server).count { storedMachine($0) != nil } }

@@ -56,6 +56,33 @@ enum ClientSession {
         }
     }
 
+    /// Runs `body` for a command that can end the protection of machines. It then warns of each protection that has ended meanwhile.
+    static func runWatchingProtection(
+        _ options: ClientOptions, reason: String?, _ body: (PoolClient, Console) async throws -> Void
+    ) async throws {
+        try await run(options, reason: reason) { client, console in
+            let start = try await client.endsOfProtection(since: nil).through
+            do {
+                try await body(client, console)
+            } catch let status as ExitCode where status == .failure {
+                // The command may have failed for only some of its machines.
+                await warnOfProtection(since: start, client)
+                throw status
+            }
+            await warnOfProtection(since: start, client)
+        }
+    }
+
+    private static func warnOfProtection(since index: UInt64, _ client: PoolClient) async {
+        do {
+            for event in try await client.endsOfProtection(since: index).events {
+                Console.note(TextTable.printable("Warning: \(event.message.followed(by: event.remedy))") + "\n")
+            }
+        } catch {
+            Console.note("The command could not check whether a virtual machine has lost its protection. `ovm vm ls` shows that.\n")
+        }
+    }
+
     /// Runs `body` for a command that only reads. Without a Server Pool Master, the command shows the state of one server. A line on
     /// standard error then has the age of this state.
     static func read(

@@ -78,6 +78,7 @@ package struct EvacuationPlanDocument: APIObject {
     package var server: String
     package var leaving: [LeavingMachineDocument]
     package var staying: [StayingMachineDocument]
+    package var majorityWarning: FindingDocument?
 
     package static let schema = SchemaNotes(
         "EvacuationPlan", "The forecast for the evacuation of a server.",
@@ -85,6 +86,7 @@ package struct EvacuationPlanDocument: APIObject {
             Field("server", "The server's name."),
             Field("leaving", "The virtual machines that can migrate, in the order of their migrations."),
             Field("staying", "The virtual machines that cannot migrate."),
+            Field("majorityWarning", "The warning that the majority needs this server. Absent otherwise, and in the plan of a reboot."),
         ])
 
     package init(server: String, leaving: [LeavingMachineDocument], staying: [StayingMachineDocument]) {

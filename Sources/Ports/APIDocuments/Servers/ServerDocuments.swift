@@ -28,6 +28,7 @@ package struct ServerDocument: PageElement {
     package var rebootReasons: [String]?
     package var isGoingDown: Bool?
     package var evacuated: [String]?
+    package var majorityWarning: FindingDocument?
 
     package static let listKey = "servers"
     package static let schema = SchemaNotes(
@@ -52,6 +53,7 @@ package struct ServerDocument: PageElement {
                 "The installed updates that only a reboot puts into use. Absent if the server needs no reboot."),
             Field("isGoingDown", "True from the beginning of an orderly shutdown or reboot until the agent is back. Absent otherwise."),
             Field("evacuated", "The evacuated virtual machines that run on other servers now, ordered by name. Absent if there are none."),
+            Field("majorityWarning", "The warning that the majority needs this server. Only for a server in maintenance, or going down."),
             Field("peerAddress", "The server's `HOST:PORT` on the peer network."),
             Field("apiAddress", "The `HOST:PORT` of the server's query port."),
             Field(

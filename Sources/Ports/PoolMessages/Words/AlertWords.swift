@@ -51,16 +51,25 @@ enum AlertWords {
         {count>1?{count} protected machines cannot|A protected machine cannot} start again: {vms}{rest? and {rest} more}. {count>1?The \
         reason for the first one: }{reason}
         """,
+        .alertMachinesFrozen: """
+        Protected machines were frozen on {servers}{rest? and {rest} more}. Neither the master nor the shared storage had renewed the \
+        lease. => Check the network, the storage, and the clocks of the guests.[ `journalctl -u ovm-lease-holder` on the server shows \
+        each freeze and thaw.]
+        """,
         .alertMailServerInvalid: """
         The mail server is not valid. => Write it like smtp://mail.example.org:587 or smtps://mail.example.org, without a user and \
         without a path.
         """,
         .alertNoMaster: """
         Server {server} has lost the majority of the pool, and knows no master. It can change nothing, and it starts no machine of a \
-        failed server. => Check its network, and start the servers that are down. If too many servers are lost for good, recover the \
+        failed server.{frozen? Its lease has ended too, so its protected machines are or were frozen.} \
+        => Check its network, and start the servers that are down. If too many servers are lost for good, recover the \
         pool[: `ovm pool recover --help`].
         """,
         .alertNoRoom: "The pool has no room for the failure of a server. {reason}",
+        .alertProtectionEnded: """
+        The protection of {vms}{rest? and {rest} more} has ended. {reason}
+        """,
         .alertProxyInvalid: "The proxy is not valid. => Write it like http://proxy.example.org:3128, without a user and without a path.",
         .alertRebootFailed: "The rolling restart has failed (task {task}). {cause}",
         .alertRepositoryFull: """

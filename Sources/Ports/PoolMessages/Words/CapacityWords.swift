@@ -24,6 +24,11 @@ enum CapacityWords {
         If {servers:or} fails, the pool has no majority, because it has fewer than three voters. => Add a third server, and let three \
         servers vote. A small computer without Xen will do[: `ovm pool join --witness`].
         """,
+        .majorityNeedsServer: """
+        Without server {server}, too few voters are left that are on and not in maintenance. A pool without a majority can change \
+        nothing, and restarts no machine. => {voters>2?Bring another voter back before you switch {server} off|Switch {server} on again \
+        soon, or let three servers vote}.[ `ovm server ls` shows the servers.]
+        """,
         .majorityNeedsServers: """
         If {servers:or} fails, the pool has no majority, because another voter is already missing. => Bring the missing voter back.[ \
         `ovm server ls` shows the voters.]

@@ -15,11 +15,19 @@ enum ProtectionWords {
         The disk {path} is not on storage that several servers share. => Move the disk to a shared repository, or detach it. [`ovm \
         storage ls` shows the servers that see each repository.]{@storage-ls}
         """,
+        .domainGoneWithoutMaster: """
+        Server {server} has no domain of the virtual machine, and cannot report that without a master. => Check the network, and start \
+        the agents that are down.
+        """,
         .fenceAwaited: """
         Server {server} must give up its protected virtual machines, because {cause:fence}. They start elsewhere when the server has \
         confirmed that, or when its lease has ended.
         """,
         .fenceOrdered: "Server {server} was ordered to give up its protected virtual machines, because {cause:fence}.",
+        .guestFrozenByHolder: """
+        Server {server} has frozen the guest, because its lease has ended. The guest continues when the server has a lease again. => \
+        Check the network and the shared storage of {server}. If you cannot repair them, read `ovm agent thaw --help` there.
+        """,
         .holderChanged: """
         {state=ready?The lease holder of server {server} is ready, and {slots?reaches the|reaches no} slots|{state=missing?The lease \
         holder of server {server} does not run|The lease holder of server {server} cannot set the watchdog}}.
@@ -48,6 +56,10 @@ enum ProtectionWords {
         """,
         .protectionAwaited: "Server {server} has not confirmed the protection yet.",
         .protectionEnded: "Virtual machine {vm} is no longer protected. {reason}",
+        .protectionEndedWithAgent: """
+        The virtual machines of server {server} are not protected while its agent is stopped, because the pool has no slots. => Start \
+        the agent there: `systemctl start ovm-agent`.
+        """,
         .protectionIsOff: """
         Protection is switched off for this virtual machine. => Switch it on[: `ovm vm set {vm} --protect auto`].{@vm-set {vm}}
         """,
@@ -68,9 +80,25 @@ enum ProtectionWords {
         Repository "{repository}" cannot be removed, because protected virtual machines need the slots in it. => An administrator can move \
         the slots to other shared storage[: `ovm pool set --ha-slots REPOSITORY`].
         """,
+        .restartNeedsBeat: """
+        The protected machines of server {server} do not start elsewhere, because the master finds no beat of that server in {path}. The \
+        slots were deleted, or cannot be read. => Boot the server. Or switch it off, and [run `ovm server declare-dead {server}`|choose \
+        “Declare dead”].{@server-declare-dead {server}}
+        """,
+        .restartNeedsConfirmation: """
+        Server {server} fell silent before it confirmed the protection of virtual machines, for example after a change of the lease. \
+        These machines do not start elsewhere. => Boot the server. Or switch it off, and [run `ovm server declare-dead {server}`|choose \
+        “Declare dead”].{@server-declare-dead {server}}
+        """,
         .serverCannotBeFenced: """
         Server {server} has opened a new session in the meantime, so it was not fenced. => Check the server's current status[: `ovm \
         server show {server}`].{@server-show {server}}
+        """,
+        .serverHasFrozen: """
+        Server {server} {ended?had|has} frozen its protected virtual machines, because its lease ended.{ended? The freeze is over.}
+        """,
+        .serverHasThawed: """
+        Server {server} has thawed its protected virtual machines.
         """,
         .serverIsFenced: """
         Server {server} was fenced, because {cause:fence}. => Repair the server and let it boot. It then returns by itself.{bound? If it \

@@ -222,7 +222,7 @@ package enum MachineText {
     package static func sentence(of machine: MachineDocument) -> String {
         let place = machine.server.map { " on \($0)" } ?? ""
         // "Is Error" would not be English, and "is Unknown" would mislead.
-        guard ["Error", "Unknown"].contains(machine.status) else { return "\(machine.name) is \(machine.status)\(place)." }
+        guard ["Error", "Unknown", "Frozen"].contains(machine.status) else { return "\(machine.name) is \(machine.status)\(place)." }
         return "\(machine.name) has the status \(machine.status)\(place). `ovm vm show \(machine.name)` shows the cause."
     }
 

@@ -28,8 +28,8 @@ package enum ProtectionText {
         guard lease.fenced == nil else { return "ended" }
         let ways = [
             "both": "renewed through the master and on the storage", "master": "renewed only through the master",
-            "storage": "renewed only on the storage", "none": "not renewed",
             "other-storage": "renewed on other storage than the master reads",
+            "storage": "renewed only on the storage", "none": "not renewed", "unknown": "no beat found in the slots",
         ]
         let parts = [QuantityText.count(lease.protectedMachines, "protected machine"), lease.renewal.map { ways[$0] ?? $0 }]
         return parts.compactMap { $0 }.joined(separator: ", ")
@@ -59,6 +59,14 @@ package enum ProtectionText {
 }
 
 extension PoolClient {
+    /// The events about machines that have lost their protection, as the answering server has them. Without `since`, only the newest one.
+    package func endsOfProtection(since: UInt64?) async throws(ClientError) -> EventListDocument {
+        var reader = self
+        reader.onOlderState = { _ in }
+        let filter = EventFilterText(kinds: PoolEventKind.machineUnprotected.rawValue)
+        return try await reader.events(since: since, last: since == nil ? 1 : nil, filter: filter)
+    }
+
     /// Orders a server to give up its protected machines.
     ///
     /// - Parameter session: the server's last session, as its document has it.

@@ -41,6 +41,7 @@ package enum ServerText {
                 "to do",
                 "A disk write takes \(time) ms, which would slow down a failover. Move the agent's data directory to a faster disk.")
         }
+        list.add("warning", server.majorityWarning.map { $0.cause.followed(by: $0.remedy) })
         list.add("reboot", MaintenanceText.reboot(of: server))
         list.add("evacuated", server.evacuated?.joined(separator: ", "))
         list.add("roles", roles(of: server, separator: ", "))

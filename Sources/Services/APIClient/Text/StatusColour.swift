@@ -17,7 +17,7 @@ enum StatusColour {
         case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "making", "resizing", "deleting",
             "moving", "preparing", "warning":
             yellow
-        case "Error", "Unknown", "unreachable", "blocked", "dead", "fenced", "failed", "missing", "overdue", "critical": red
+        case "Error", "Unknown", "Frozen", "unreachable", "blocked", "dead", "fenced", "failed", "missing", "overdue", "critical": red
         default: nil
         }
     }

@@ -6,6 +6,7 @@ import PoolMessages
 import PoolModel
 import PoolRequests
 import PoolStateMachine
+import PoolViews
 
 /// The room for one failure, and the balance of the load.
 struct CapacityHandlers: Handlers {
@@ -91,13 +92,6 @@ extension RoomDocument {
             mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
             findings: [needed.isEmpty ? nil : majority, slots, room.message].compactMap { $0.map(FindingDocument.init) }, servers: servers,
             checkedAt: index.number)
-    }
-}
-
-extension FindingDocument {
-    init(_ message: Message) {
-        let (cause, remedy) = message.shown
-        self.init(cause: cause ?? "", code: message.code, remedy: remedy)
     }
 }
 

@@ -50,13 +50,15 @@ struct LiveDocuments: Sendable {
         let isThorough = isFirst || hasMoved || isReview && (!isReviewed || master == nil)
         let surroundings = isThorough ? LiveSurroundings(state) : self.surroundings
         let isElsewhere = surroundings != self.surroundings
+        // Without a master, this server shows its own machines as it sees them, also without a log entry.
+        let isOwnView = master == nil ? isReview : self.master == nil
         version += 1
         let turn = LiveTurn(version: version, index: state.appliedIndex, former: isFirst ? nil : index)
         index = state.appliedIndex
         self.master = master
         self.surroundings = surroundings
 
-        let touched = updateMachines(state, turn, isReview: isReview, isElsewhere: isElsewhere)
+        let touched = updateMachines(state, turn, isReview: isReview, isElsewhere: isElsewhere || isOwnView)
         updateStorage(state, turn, touched: touched, isThorough: isThorough, isElsewhere: isElsewhere)
         servers.renew(state.activeServers, turn, suspecting: { _ in true }) { ServerDocument($0, state, master: master, voters: voters) }
         rules.renew(state.rules, turn, suspecting: { _ in isThorough }) { RuleDocument($0, state, isComplete: false) }

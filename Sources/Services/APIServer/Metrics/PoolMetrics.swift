@@ -121,6 +121,10 @@ enum PoolMetrics {
             { server, _ in server.lease.fence == nil ? 0 : 1 }
         ),
         (
+            MetricFamily("ovm_server_freezes_total", .counter, "How often a server has frozen its protected machines since its boot"),
+            { server, _ in Int(clamping: server.lease.holder.freezeCount) }
+        ),
+        (
             MetricFamily("ovm_server_lease_renewals", .gauge, "The ways in which a server renews its lease: 0 to 2"),
             { server, _ in [.both: 2, .master: 1, .storage: 1][server.lease.renewal ?? LeaseRenewal.none] ?? 0 }
         ),

@@ -20,9 +20,12 @@ struct MaintenanceHandlers: Handlers {
 
     func planEvacuation(_ request: APIRequest) async throws(APIRefusal) -> Reply<EvacuationPlanDocument> {
         let refusal = try await lostRole(request)
-        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
-            guard let plan = state.evacuationPlan(of: try state.server(atPath: request.parameter("name"))) else { throw refusal }
-            return EvacuationPlanDocument(plan)
+        return try await reads.answerAside(request) { state, context throws(APIRefusal) in
+            let server = try state.server(atPath: request.parameter("name"))
+            guard let plan = state.evacuationPlan(of: server) else { throw refusal }
+            var document = EvacuationPlanDocument(plan)
+            document.majorityWarning = state.majorityWarning(without: server.id, voters: context.voters).map { FindingDocument($0) }
+            return document
         }
     }
 

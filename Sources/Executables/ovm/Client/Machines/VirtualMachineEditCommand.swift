@@ -46,7 +46,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         let file = file
         let basedOn = basedOn
         let editor = TextEditor(environment: ProcessInfo.processInfo.environment)
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
             let machine = try await client.machine(name)
             let former = (atNextStart ? machine.nextStart?.configuration : nil) ?? machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)

@@ -163,7 +163,7 @@ struct MachineOperationRun {
 
     func run(_ begin: @escaping @Sendable (PoolClient, String) async throws(ClientError) -> TaskDocument) async throws {
         let (isAwaited, goal) = (!wait.noWait, goal)
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
             guard let name = selection.selector.only else {
                 let names = try await selection.selector.some(client)
                 if names.count > 1 { try confirmation?.check(names) }

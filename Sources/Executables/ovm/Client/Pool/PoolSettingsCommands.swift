@@ -127,7 +127,7 @@ struct PoolSetCommand: AsyncParsableCommand {
         change.capacity = capacity.change
         change.requireSecondFactor = requireSecondFactor.map { $0 == .on }
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.
             let servers = allowed.isEmpty ? [] : try await client.servers().elements
             let repositories = allowed.isEmpty ? [] : try await client.repositories().elements

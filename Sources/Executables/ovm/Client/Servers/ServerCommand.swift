@@ -94,7 +94,7 @@ struct ServerCommand: AsyncParsableCommand {
         @Argument(help: "The server's name.", completion: .serverNames) var name: String
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
+            try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
                 try await client.removeServer(name)
                 try console.confirm(DoneDocument(), "\(name) is no longer a server of the pool.")
                 await Self.warn(client)

@@ -8,7 +8,7 @@ struct ServerMaintenanceCommand: AsyncParsableCommand {
         commandName: "maintenance", abstract: "Turn maintenance mode on or off for a server, and move its virtual machines.",
         discussion: """
             The pool starts no virtual machines on a server in maintenance mode. Without --evacuate, the virtual machines on the server \
-            keep running there, and the command lists them.
+            keep running there, and the command lists them. It warns if the pool would have no majority without the server.
 
             With --evacuate, the command first lists the virtual machines that cannot leave, with the reasons. Then the pool migrates the \
             others, two at a time. That is a task of the pool: it goes on without this command, and `ovm task cancel` stops it. The exit \
@@ -41,13 +41,15 @@ struct ServerMaintenanceCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
             if bringBack { return try await wait.follow(client.call(MaintenanceAPI.returnMachines, name).task, client, console) }
             guard evacuate else {
                 let server = try await client.setMaintenance(state == .on, of: name)
+                if let warning = server.majorityWarning { client.onWarning?(warning) }
                 return try console.show(server) { ServerText.maintenance(of: server) }
             }
             let plan = try await client.call(MaintenanceAPI.planEvacuation, name)
+            if let warning = plan.majorityWarning { client.onWarning?(warning) }
             if dryRun {
                 try console.show(plan) { MaintenanceText.text(of: plan) }
                 guard plan.staying.isEmpty else { throw ExitCode(1) }

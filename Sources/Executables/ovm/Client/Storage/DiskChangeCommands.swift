@@ -43,7 +43,7 @@ struct DiskMoveCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The repository that gets the disk.", valueName: "repository"), completion: .repositoryNames) var to: String
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
             try await wait.follow(try await client.moveVolume(name, to: to), client, console)
         }
     }

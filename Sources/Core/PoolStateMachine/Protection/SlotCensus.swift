@@ -1,0 +1,70 @@
+import MachineLifecycle
+package import PoolModel
+
+/// Counts the protected machines that write to each repository, and chooses the automatic place of the slots by that.
+///
+/// A server that loses the storage of its machines should lose its slot too. No other storage should be able to freeze them.
+package struct SlotCensus: Sendable {
+    /// The master's command that moves the slots.
+    package static let move = PoolCommand.changeSettings(PoolSettingsChange(availability: AvailabilityChange(slots: .automatic)))
+
+    private var writers: [RepositoryPlace: Int] = [:]
+
+    package init() {}
+
+    /// Counts on all servers, if any repository can hold the slots. New terms visit the same machines.
+    init(of state: PoolState) {
+        guard !Self.candidates(in: state).isEmpty else { return }
+        for server in state.servers.keys { count(on: server, state) }
+    }
+
+    package mutating func count(on server: ServerID, _ state: PoolState) {
+        let isAvailable = state.protection.isAvailable
+        for machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
+            guard isAvailable ? machine.placement?.protection != .off : machine.protection != .off else { continue }
+            let places = machine.requirements.disks.filter(\.access.isWritten).compactMap { state.storage.folders(around: [$0.path]).first }
+            for place in Set(places) { writers[place, default: 0] += 1 }
+        }
+    }
+
+    /// The candidate with the most machines, then the one that the most servers see, then the oldest one.
+    func best(in state: PoolState) -> RepositoryPlace? {
+        Self.candidates(in: state).min { (writers[$0.place] ?? 0, $0.servers) > (writers[$1.place] ?? 0, $1.servers) }?.place
+    }
+
+    /// The place to which the slots should move now. It needs more than twice the machines, so the slots do not go back and forth.
+    package func destination(in state: PoolState) -> RepositoryPlace? {
+        guard Self.mayMove(in: state), case .repository(let present)? = state.leaseTerms?.slots, let best = best(in: state),
+            writers[best] ?? 0 > 2 * (writers[present] ?? 0)
+        else { return nil }
+        let isUsable = Self.hosts(in: state).allSatisfy { server in
+            guard server.death == nil, server.sees(present.identity) || !state.protectedMachines(on: server.id).isEmpty else { return true }
+            return state.protection.obstacle(on: server) == nil && server.sees(best.identity)
+                && server.facts?.failedChecks.repositories.contains(best.identity) == false
+        }
+        return isUsable ? best : nil
+    }
+
+    /// Whether the pool has a choice, and all servers could confirm new terms.
+    package static func mayMove(in state: PoolState) -> Bool {
+        guard state.settings.availability.slotChoice == .automatic, state.repositories.count > 1, state.protection.isAvailable else {
+            return false
+        }
+        return hosts(in: state).allSatisfy { server in
+            let isCalm = server.lease.order == nil && !server.lease.holder.isFrozen && !server.maintenance.isGoingDown
+            return server.death != nil || state.directory[server.id].isHeard && isCalm
+        }
+    }
+
+    private static func hosts(in state: PoolState) -> [Server] { state.activeServers.filter { $0.roles.contains(.virtualMachine) } }
+
+    /// The folder repositories that more than half of the servers with machines see, and at least two. By number.
+    private static func candidates(in state: PoolState) -> [(place: RepositoryPlace, servers: Int)] {
+        let hosts = hosts(in: state)
+        guard hosts.contains(where: { $0.lease.holder.state != .missing }) else { return [] }
+        return state.repositories.values.filter(AvailabilityReview.mayHoldSlots).sorted { $0.id < $1.id }.compactMap { repository in
+            let servers = hosts.count { $0.sees(repository.place.identity) }
+            return servers > max(1, hosts.count / 2) ? (repository.place, servers) : nil
+        }
+    }
+}
