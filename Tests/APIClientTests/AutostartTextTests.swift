@@ -29,13 +29,6 @@ struct AutostartTextTests {
         #expect(!lines[2].contains("waiting to start"))
     }
 
-    @Test("a machine whose automatic start was given up is not waiting")
-    func marksGivenUp() {
-        let failed = Self.machine("db01", "Error", blockedReason: "The automatic start failed 3 times.")
-
-        #expect(MachineText.table(of: [failed]).text.contains("Error, automatic start failed"))
-    }
-
     @Test("the message after an operation is a sentence for every status")
     func describesStatus() {
         #expect(MachineText.sentence(of: Self.machine("db01")) == "db01 is PoweredOff.")
@@ -49,12 +42,10 @@ struct AutostartTextTests {
         }
 
         let waiting = lines(Self.machine("db01", cause: "Server alpha was powered off.", blockedReason: "There is no room."))
-        let failed = lines(Self.machine("db01", "Error", cause: "It failed.", blockedReason: "It failed."))
 
         #expect(waiting.contains("status             PoweredOff, waiting to start"))
         #expect(waiting.contains("not started yet    There is no room."))
         #expect(waiting.contains("automatic start    on, order 1, delays the next start order by 90s"))
-        #expect(failed.contains("cause              It failed.") && !failed.contains { $0.hasPrefix("not started yet") })
     }
 
     @Test("a locked machine is marked, and the command that unlocks it is shown")

@@ -57,6 +57,20 @@ struct FailoverScheduleTests {
         #expect(Self.proposals(try Self.state(machines, AwaitedStart())).isEmpty)
     }
 
+    @Test("the pause doubles up to its limit", arguments: [(0, 1), (3, 8), (16, 120)])
+    func pauses(doublings: Int, seconds: Int) throws {
+        var wait = Self.failover(failedOn: [1, 2])
+        wait.doublings = doublings
+        let state = try Self.state([(5, 100)], wait)
+        var schedule = StartSchedule()
+        schedule.follow(state, at: .zero, StartLimits())
+
+        for passed in [0, seconds - 1, seconds] {
+            schedule.plan(state, isMaster: true, isComplete: true, at: MonotonicInstant.zero + .seconds(passed), StartLimits())
+            #expect(schedule.proposals.isEmpty == (passed < seconds))
+        }
+    }
+
     @Test("a failed start goes to the next server at once, and pauses before a server is tried again")
     func triesNextServer() throws {
         #expect(Self.proposals(try Self.state([(5, 100)], Self.failover(failedOn: [1]))) == [1])

@@ -172,6 +172,38 @@ struct AlertTests {
         #expect(pool.open.last?.includes(.alertMachinesDown(count: 2, vms: ["db", "web"])) == true && pool.open.last?["reason"] != nil)
     }
 
+    @Test("the attempts of a start that always fails do not delay the alert")
+    func reportsFailingStarts() throws {
+        var pool = try WatchedPool()
+        let id = try pool.scene.runMachine("web", on: PoolScene.two)
+        pool.scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+
+        for _ in 0..<4 {
+            _ = try pool.scene.task(pool.scene.apply(.startMachine(id), by: .master(PoolScene.one)))
+            pool.pass(5, step: 5)
+            pool.scene.observe(id, .stopped(.startFailed, cause: .foreign("no")))
+            pool.pass(5, step: 5)
+        }
+
+        #expect(pool.codes.contains(Message.alertMachinesDown.code))
+    }
+
+    @Test("the crash of a protected guest is an alert for 10 minutes")
+    func reportsCrash() throws {
+        var pool = try WatchedPool()
+        let id = try pool.scene.runMachine("web", on: PoolScene.two)
+
+        for report in [MachineObservation.ended(.crashed, isTooSoon: false), .stopped(.crashed, cause: .empty), .running] {
+            pool.scene.observe(id, report)
+        }
+
+        pool.pass(1)
+        #expect(pool.codes == [Message.alertGuestsCrashed.code])
+        pool.pass(720, step: 60)
+        #expect(pool.codes.isEmpty)
+    }
+
     @Test("the alerts of a repository end at a lower level than they begin")
     func followsRepository() throws {
         var pool = try WatchedPool()

@@ -136,31 +136,39 @@ struct AutostartTests {
         #expect(scene.state.inconsistency == nil)
     }
 
-    @Test("a failed start is tried on three servers, then the status is Error with the reason of each")
-    func triesThreeServers() throws {
+    @Test("a failed start is retried for ever, on each server in turn, and its record stays small")
+    func retriesForEver() throws {
         var scene = try Self.afterPowerCut("web")
         let id = try Self.machine("web", in: scene).id
-        var servers: Set<ServerID> = []
-        var statuses: [MachineStatus] = []
+        var servers: [ServerID] = []
 
-        for number in 1...3 {
+        for number in 1...30 {
             guard case .done(.task) = scene.apply(.startMachine(id), by: Self.master) else { throw StartRefused() }
-            servers.insert(try #require(scene.state.machines[id]?.placement?.server))
+            servers.append(try #require(scene.state.machines[id]?.placement?.server))
             scene.observe(id, .stopped(.startFailed, cause: .foreign("Fault \(number).")))
-            statuses.append(try Self.machine("web", in: scene).status)
         }
 
         let machine = try Self.machine("web", in: scene)
-        #expect(servers.count == 3 && statuses == [.poweredOff, .poweredOff, .error])
-        #expect(machine.cause.includes(.automaticStartsFailed(count: 3)))
+        #expect(Set(servers.prefix(3)).count == 3 && servers.dropFirst(3).elementsEqual(servers.dropLast(3)))
+        #expect(machine.awaitedStart?.failures.count == 3 && machine.awaitedStart?.doublings == PoolLimits.pauseDoublings)
         #expect(!scene.state.events.events.contains { $0.message.includes(.fitsRulesBest) })
-        for server in PoolScene.names.prefix(3) { #expect(machine.cause.includes(.errorOnServer(server: server))) }
-        for number in 1...3 { #expect(machine.cause.includes(.foreign("Fault \(number)."))) }
-        #expect(scene.state.blockedReason(toStarting: machine) == machine.cause && machine.intent == .running)
-        expectRefused(scene.apply(.startMachine(id), by: Self.master), .notAllowed)
-        #expect(scene.state.awaitedStarts.isEmpty && scene.state.inconsistency == nil)
-        scene.apply(.resetMachineStatus(id))
-        #expect(try Self.machine("web", in: scene).awaitedStart == nil)
+        #expect(scene.state.blockedReason(toStarting: machine)?.includes(.foreign("Fault 30.")) == true)
+        #expect(machine.status == .poweredOff && machine.waitsForStart && scene.state.inconsistency == nil)
+    }
+
+    @Test("an overdue start keeps its placement, but not its share of the server")
+    func passesOverdueStart() throws {
+        var scene = try PoolScene(servers: 2)
+        let ids = try ["a", "b", "c"].map { try scene.runMachine($0, on: PoolScene.two) }
+        scene.open(PoolScene.two, boot: 2)
+        for id in ids.prefix(2) { scene.apply(.startMachine(id), by: Self.master) }
+
+        scene.observe(ids[0], .startOverdue)
+
+        #expect(try scene.state.outlook(ofStarting: Self.machine("c", in: scene)) == .ready(on: PoolScene.two))
+        expectRefused(scene.apply(.startMachine(ids[0]), by: Self.master), .notAllowed)
+        scene.apply(.changeMachine(ids[2], MachineChange(preferredServers: [])))
+        #expect(try scene.state.outlook(ofStarting: Self.machine("c", in: scene), planned: [PoolScene.one: 2]) == .busy)
     }
 
     private struct StartRefused: Error {}
@@ -176,8 +184,9 @@ struct AutostartTests {
         }
 
         let machine = try #require(scene.state.machines[id])
-        #expect(machine.status == .error && machine.awaitedStart?.failures.count == 3)
-        #expect(machine.cause.includes(.serverWasOff(server: "alpha", event: Message.wasPoweredOff)))
+        #expect(machine.status == .initializing && machine.awaitedStart?.doublings == 2)
+        let failure = try #require(machine.awaitedStart?.failures.last)
+        #expect(failure.cause.includes(.serverWasOff(server: "alpha", event: Message.wasPoweredOff)))
     }
 
     @Test("a machine waits while its network storage is not mounted, although the empty folder looks like local storage")

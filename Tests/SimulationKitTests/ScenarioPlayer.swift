@@ -80,7 +80,8 @@ final class ScenarioPlayer {
         let memory = Mebibytes(try options["memory"].map { try self.count($0) } ?? 1_024)
         let actions = MachineEndActions(
             onPowerOff: try action(options["on_poweroff"], or: .destroy), onReboot: try action(options["on_reboot"], or: .restart),
-            onCrash: try action(options["on_crash"], or: .destroy))
+            onCrash: try action(options["on_crash"], or: .destroy),
+            onWatchdog: try options["on_watchdog"].map { try action($0, or: .destroy) })
         let requirements = MachineRequirements(
             domainType: .pv, memory: memory, virtualCPUs: 1, disks: options["disk"].map { [MachineDisk($0)] } ?? [],
             maximumMemory: memory + memory, maximumVirtualCPUs: 2, endActions: actions)
@@ -190,6 +191,7 @@ final class ScenarioPlayer {
         let (host, domain) = try domain(of: words)
         switch try word(words, 1) {
         case "crashes": scene.control(.endGuest(domain: domain, .crash), host)
+        case "hangs": scene.control(.endGuest(domain: domain, .watchdog), host)
         case "reboots": scene.control(.endGuest(domain: domain, .reboot), host)
         case "powers-off": scene.control(.endGuest(domain: domain, .powerOff), host)
         case "ignores-requests": scene.control(.ignoreShutdown(name: try word(words, 0), true), host)

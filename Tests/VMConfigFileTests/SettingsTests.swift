@@ -127,11 +127,8 @@ struct SettingsTests {
                 "The pool does not support on_crash = \"soft-reset\". The pool does a normal restart instead."
             ),
             (
-                "on_watchdog = 'restart'", 2, 15,
-                """
-                The pool does not support on_watchdog = "restart". \
-                If the watchdog fires, the pool follows `on_crash` instead.
-                """
+                "on_watchdog = 'soft-reset'", 2, 15,
+                "The pool does not support on_watchdog = \"soft-reset\". The pool does a normal restart instead."
             ),
             (
                 "on_soft_reset = 'soft-reset'", 2, 17,

@@ -49,6 +49,12 @@ struct ProtectionWireTests {
         parts.machines[0].placement?.isFrozen = true
         parts.machines[0].awaitedStart = AwaitedStart()
         parts.machines[0].awaitedStart?.isFailover = true
+        parts.machines[0].awaitedStart?.isRestart = true
+        parts.machines[0].awaitedStart?.isOverdue = true
+        parts.machines[0].awaitedStart?.doublings = 3
+        parts.machines[0].placement?.rebootedDomain = 7
+        parts.machines[0].requirements.endActions.onWatchdog = .preserve
+        parts.machines[0].lastCrash = GuestCrash(epoch: PlacementEpoch(1), time: PoolTime(milliseconds: 5), repeats: 2)
         let (state, coding) = (try PoolState(restoring: parts), WireStateSnapshotCoding())
 
         let restored = try coding.decode(coding.encode(state))

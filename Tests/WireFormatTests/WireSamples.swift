@@ -100,6 +100,8 @@ enum WireSamples {
             .pauseMachine(machine),
             .unpauseMachine(machine),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .ended(.rebootedItself, isTooSoon: true)),
+            .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .rebooted(domain: 7)),
+            .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .startOverdue),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .resized),
             .observed(
                 machine, server: server, session: session, epoch: PlacementEpoch(2), .failed(TaskID(11), cause: .foreign("It failed."))),

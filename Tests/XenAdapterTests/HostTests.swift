@@ -43,7 +43,8 @@ struct HostTests {
         #expect(DomainState(XenDomainFlags(shutdownReason: 0)) == .ended(.powerOff))
         #expect(DomainState(XenDomainFlags(isPaused: true, shutdownReason: 1)) == .ended(.reboot))
         #expect(DomainState(XenDomainFlags(shutdownReason: 2)) == .paused)
-        #expect([3, 4, -1, 255].allSatisfy { DomainState(XenDomainFlags(shutdownReason: $0)) == .ended(.crash) })
+        #expect(DomainState(XenDomainFlags(shutdownReason: 4)) == .ended(.watchdog))
+        #expect([3, -1, 255].allSatisfy { DomainState(XenDomainFlags(shutdownReason: $0)) == .ended(.crash) })
         #expect(DomainState(XenDomainFlags(isDying: true, shutdownReason: 0)) == .dying)
     }
 

@@ -26,7 +26,7 @@ struct DomainDocument: Codable, Sendable {
     let uuid: String
     /// `running`, `paused`, `suspended`, `ended` or `dying`.
     let state: String
-    /// The reason of an ended domain: `powerOff`, `reboot` or `crash`.
+    /// The reason of an ended domain: `powerOff`, `reboot`, `crash` or `watchdog`.
     let end: String?
     /// In MiB.
     let memory: Int

@@ -21,7 +21,7 @@ package struct HostJournalLine: Codable, Hashable, Sendable {
     package var pool: String?
     package var machine: UInt64?
     package var epoch: UInt64?
-    /// The reason of `ended`: `powerOff`, `reboot` or `crash`.
+    /// The reason of `ended`: `powerOff`, `reboot`, `crash` or `watchdog`.
     package var end: String?
     /// The file of `dumped` and of saved state events.
     package var path: String?

@@ -38,4 +38,5 @@ package enum SimulatedGuestEnd: String, Hashable, Sendable, Codable, CaseIterabl
     case powerOff
     case reboot
     case crash
+    case watchdog
 }

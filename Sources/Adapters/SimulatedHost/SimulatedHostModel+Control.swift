@@ -110,6 +110,7 @@ extension DomainEnd {
         case .powerOff: self = .powerOff
         case .reboot: self = .reboot
         case .crash: self = .crash
+        case .watchdog: self = .watchdog
         }
     }
 }

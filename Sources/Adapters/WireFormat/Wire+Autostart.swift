@@ -24,6 +24,9 @@ extension WireAwaitedStart {
         self.init()
         sharedRoots = awaited.sharedRoots
         isFailover = awaited.isFailover
+        isRestart = awaited.isRestart
+        doublings = UInt32(clamping: awaited.doublings)
+        isOverdue = awaited.isOverdue
         failures = awaited.failures.map { failure in
             .with {
                 $0.server = failure.server.number
@@ -38,6 +41,9 @@ extension WireAwaitedStart {
         }
         var awaited = AwaitedStart(sharedRoots: sharedRoots, failures: failures)
         awaited.isFailover = isFailover
+        awaited.isRestart = isRestart
+        awaited.doublings = min(Int(doublings), PoolLimits.pauseDoublings)
+        awaited.isOverdue = isOverdue
         return awaited
     }
 }

@@ -326,6 +326,8 @@ extension WireObserved {
         case .ended(let reason, let isTooSoon): ended = WireEnded(reason, isTooSoon: isTooSoon)
         case .dumped(let dump): dumped = WireDump(dump)
         case .suspended: suspended = true
+        case .rebooted(let domain): rebootedDomain = domain
+        case .startOverdue: startOverdue = true
         case .resized: resized = true
         case .deviceChanged(let task): deviceChanged = task.number
         case .failed(let task, let cause): failed = WireOfTask(task, cause)
@@ -343,6 +345,8 @@ extension WireObserved {
         case .ended(let ended): return .ended(try ended.reasonModel(), isTooSoon: ended.isTooSoon)
         case .dumped(let dump): return .dumped(try dump.model())
         case .suspended: return .suspended
+        case .rebootedDomain(let domain): return .rebooted(domain: domain)
+        case .startOverdue: return .startOverdue
         case .resized: return .resized
         case .deviceChanged(let task): return .deviceChanged(TaskID(task))
         case .failed(let failed): return .failed(TaskID(failed.task), cause: try failed.cause.model())

@@ -25,6 +25,13 @@ extension WireMachineState {
         if let account = machine.owner { owner = account.number }
         if let shared = machine.group { group = shared.number }
         if let awaited = machine.awaitedStart { awaitedStart = WireAwaitedStart(awaited) }
+        if let crash = machine.lastCrash {
+            lastCrash = .with {
+                $0.epoch = crash.epoch.number
+                $0.milliseconds = crash.time.milliseconds
+                $0.repeats = UInt32(clamping: crash.repeats)
+            }
+        }
         isLocked = machine.isLocked
         leftovers = machine.leftovers.map { WireLeftover($0) }
         if let time = machine.migratedAt { migratedAtMilliseconds = time.milliseconds }
@@ -62,6 +69,11 @@ extension WireMachineState {
         machine.leftovers = try leftovers.converted { (wire) throws(WireError) in try wire.model() }
         if hasMigratedAtMilliseconds { machine.migratedAt = PoolTime(milliseconds: migratedAtMilliseconds) }
         if hasBootedAtMilliseconds { machine.bootedAt = PoolTime(milliseconds: bootedAtMilliseconds) }
+        if hasLastCrash {
+            machine.lastCrash = GuestCrash(
+                epoch: PlacementEpoch(lastCrash.epoch), time: PoolTime(milliseconds: lastCrash.milliseconds),
+                repeats: Int(lastCrash.repeats))
+        }
         if hasNextStart {
             machine.nextStart = NextStart(
                 configuration: nextStart.configuration, requirements: try nextStart.requirements.model(),
@@ -128,6 +140,7 @@ extension WireMachinePlacement {
             if let dump = end.dump { ended.dump = WireDump(dump) }
         }
         if let order = placement.order { self.order = WirePendingOperation(order) }
+        if let number = placement.rebootedDomain { rebootedDomain = number }
         if let size = placement.formerSize {
             formerSize = .with {
                 $0.mebibytes = Int64(size.memory.count)
@@ -147,6 +160,7 @@ extension WireMachinePlacement {
         case .isProtected?: placement.protection = .on
         case nil: break
         }
+        if hasRebootedDomain { placement.rebootedDomain = rebootedDomain }
         if hasFormerSize {
             placement.formerSize = MachineSize(
                 memory: Mebibytes(try WireField.amount(formerSize.mebibytes, "placement.former_size")),

@@ -200,7 +200,8 @@ extension WireRequirements {
         maximumVirtualCpus = Int64(requirements.maximumVirtualCPUs)
         onPoweroff = requirements.endActions.onPowerOff.rawValue
         onReboot = requirements.endActions.onReboot.rawValue
-        onCrash = requirements.endActions.onCrash.rawValue
+        onCrash = requirements.endActions.onCrash?.rawValue ?? ""
+        onWatchdog = requirements.endActions.onWatchdog?.rawValue ?? ""
     }
 
     func model() throws(WireError) -> MachineRequirements {
@@ -216,7 +217,8 @@ extension WireRequirements {
             maximumVirtualCPUs: try WireField.amount(maximumVirtualCpus, "requirements.maximum_virtual_cpus"),
             endActions: MachineEndActions(
                 onPowerOff: try WireField.endAction(onPoweroff), onReboot: try WireField.endAction(onReboot),
-                onCrash: try WireField.endAction(onCrash)))
+                onCrash: onCrash.isEmpty ? nil : try WireField.endAction(onCrash),
+                onWatchdog: onWatchdog.isEmpty ? nil : try WireField.endAction(onWatchdog)))
     }
 }
 

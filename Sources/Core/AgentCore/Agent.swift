@@ -245,7 +245,7 @@ package struct Agent: Sendable {
         destroyGivenAway(&effects)
         var missing = sessionReports(mayOpen: clearFence(&effects), &effects)
         guard !isHalted else { return [] }
-        missing += maintenanceReports()
+        missing += maintenanceReports() + overdueReports()
         missing += holderReports(&effects) + masterReports() + storageReports(&effects)
         guard let domains = reconciler.list.domains, let own = session.number, !session.isReleasing,
             state.servers[identity.server]?.session == own
@@ -256,7 +256,8 @@ package struct Agent: Sendable {
         if let report = unmanagedDomainReport(unmanagedDomains, session: own) { missing.append(report) }
         let pass = DomainReconciler.Pass(
             identity: identity, session: own, now: now.monotonic, isStopping: stopping != nil, limits: settings.operations,
-            sightings: unmanagedDomains, checks: leases.holder.checks(at: now.monotonic), stoppedGuests: settings.stoppedGuests)
+            sightings: unmanagedDomains, checks: leases.holder.checks(at: now.monotonic), stoppedGuests: settings.stoppedGuests,
+            isAlone: raft.status.leader == nil && now.monotonic - isolation.lastLed >= settings.unreachableAfter)
         // The listing shows frozen domains as paused.
         guard leases.holder.status(at: now.monotonic)?.isFrozen != true else { return missing }
         missing += reconciler.reconcile(state, pass, &effects)

@@ -33,6 +33,8 @@ struct DomainReconciler: Sendable {
         let sightings: [UnmanagedDomain]
         let checks: RunGate.Checks
         let stoppedGuests: Set<DomainOwnership>
+        /// Whether the server has known no master for longer than an election takes.
+        let isAlone: Bool
     }
 
     private(set) var list = DomainList()
@@ -138,7 +140,7 @@ struct DomainReconciler: Sendable {
         // Only a later listing shows the effect of the last operation.
         guard attempts.underWay != nil || list.answered >= attempts.leastListing else { return nil }
         attempts.saw(domain, at: pass.now)
-        let view = view(of: machine, state, pass)
+        let view = view(of: machine, domain, state, pass)
         let step = next(domain, attempts, view)
         if let present = attempts.underWay { noteSilence(of: present, machine, pass, &effects) }
         if step.isCancelling, let id = attempts.underWay?.id { cancel(id, &effects) }
@@ -146,6 +148,7 @@ struct DomainReconciler: Sendable {
             attempts.abandon(nextListing: list.next)
             list.request(&effects)
         }
+        if let former = step.rebooting { attempts.beginLocalReboot(of: former) }
         if let operation = step.operation, gate.allows(operation, of: machine, pass.checks) {
             let operation = DiskMoveOperations(state).addingDisks(to: operation, of: machine)
             begin(operation, for: step.task, key, &attempts, at: pass.now, &effects)
@@ -166,7 +169,7 @@ struct DomainReconciler: Sendable {
         effects.append(.perform(id, operation))
     }
 
-    private func view(of machine: VirtualMachine, _ state: PoolState, _ pass: Pass) -> AgentView {
+    private func view(of machine: VirtualMachine, _ domain: DomainReport?, _ state: PoolState, _ pass: Pass) -> AgentView {
         let here = pass.sightings.first { $0.machine == machine.id }
         let server = state.servers[pass.identity.server]?.name.text ?? "?"
         return AgentView(
@@ -174,7 +177,14 @@ struct DomainReconciler: Sendable {
             limits: pass.limits,
             sighting: here.map { .instanceOutside(domain: $0.domain, server: server) }
                 ?? state.sightings(of: machine.id).first?.message,
-            taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths)
+            taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths,
+            mayRebootAlone: pass.isAlone && domain?.state != .running && !hasDiskWork(machine, state, pass))
+    }
+
+    /// Jobs rely on one domain for each epoch. After the move of a disk, the vm.cfg may even name the outdated file.
+    private func hasDiskWork(_ machine: VirtualMachine, _ state: PoolState, _ pass: Pass) -> Bool {
+        state.volumes(of: machine).contains { $0.state != .ready } || state.snapshots.work(of: machine.id) != nil
+            || state.backups.jobs(on: pass.identity.server).contains { $0.work.machine == machine.id }
     }
 
     private func missing(_ report: MachineReport, _ key: Key, _ pass: Pass) -> MissingReport {

@@ -84,7 +84,18 @@ extension Agent {
         let isMaster = mastershipStatus.isMaster && stopping == nil
         let isComplete = isMaster && isPoolComplete
         duties.starts.follow(state, at: now.monotonic, settings.starts)
+        duties.starts.watch(state, on: identity.server, at: now.monotonic)
         duties.starts.plan(state, isMaster: isMaster, isComplete: isComplete, at: now.monotonic, settings.starts)
+    }
+
+    /// The reports about this server's automatic starts that have exceeded their time limit. They need no answer of the hypervisor.
+    func overdueReports() -> [MissingReport] {
+        guard let own = session.number else { return [] }
+        return duties.starts.overdue(at: now.monotonic, settings.starts).compactMap { start in
+            guard state.machines[start.machine]?.placement?.epoch == start.epoch else { return nil }
+            let command = PoolCommand.observed(start.machine, server: identity.server, session: own, epoch: start.epoch, .startOverdue)
+            return MissingReport(subject: .start(start.machine), command: command, principal: .server(identity.server))
+        }
     }
 
     /// Whether every server is back that may come back by itself soon.

@@ -47,6 +47,8 @@ struct StartSchedule: Sendable {
     private var last: [Int: Rank] = [:]
     /// The time at which the newest machine of a fenced server began to wait.
     private var failoverBegan: MonotonicInstant?
+    /// The automatic starts on this server that the log does not have as overdue, by machine.
+    private var ownStarts: [(start: Proposal, began: MonotonicInstant)] = []
 
     /// The number of pairs of a machine and a server that one look compares. A look must not hold up the agent.
     private static let comparisons = 256
@@ -72,6 +74,19 @@ struct StartSchedule: Sendable {
             (failoverBegan, last) = (now, [:])
         }
         awaited = present
+    }
+
+    /// Notes the beginning of each automatic start on this server.
+    mutating func watch(_ state: PoolState, on server: ServerID, at now: MonotonicInstant) {
+        ownStarts = state.machines.automaticStarts(on: server).timely.compactMap { id in
+            guard let epoch = state.machines[id]?.placement?.epoch else { return nil }
+            let start = Proposal(machine: id, epoch: epoch)
+            return ownStarts.first { $0.start == start } ?? (start, now)
+        }
+    }
+
+    func overdue(at now: MonotonicInstant, _ limits: StartLimits) -> [Proposal] {
+        ownStarts.filter { now - $0.began >= limits.attempt }.map(\.start)
     }
 
     /// Forgets which machines no server could take, because something has changed.
@@ -114,7 +129,7 @@ struct StartSchedule: Sendable {
         }
     }
 
-    /// Chooses machines that have never run. Many of them may wait for their disks, so they get only a half of the checks.
+    /// Chooses machines that have never run, or have crashed. Many of them may wait for their disks, so they get only a half of the checks.
     private mutating func planNew(
         _ state: PoolState, _ planned: inout [ServerID: Int], _ checks: inout Int, at now: MonotonicInstant, _ limits: StartLimits
     ) {
@@ -133,12 +148,12 @@ struct StartSchedule: Sendable {
     private func members(of order: Int, _ state: PoolState) -> (waiting: [VirtualMachine], isStarting: Bool) {
         let machines = (awaited[order] ?? []).sorted().compactMap { state.machines[$0] }
         // A start on a server that has become unreachable holds up nobody. It may take for ever.
-        return (machines.filter(\.waitsForStart), machines.contains { $0.placement?.isConfirmed == true })
+        return (machines.filter(\.waitsForStart), machines.contains { $0.placement?.isConfirmed == true && $0.holdsUpLaterOrders })
     }
 
     /// Adds the machines that a server can take now to the proposals.
     ///
-    /// - Returns: whether one of the machines that were checked may start soon.
+    /// - Returns: whether one of the machines that were checked may start soon, and the later orders wait for it.
     private mutating func choose(
         among waiting: [VirtualMachine], of order: Int, _ state: PoolState, _ planned: inout [ServerID: Int], _ checks: inout Int,
         at now: MonotonicInstant, _ limits: StartLimits
@@ -167,8 +182,8 @@ struct StartSchedule: Sendable {
             case .ready(let server):
                 planned[server, default: 0] += 1
                 proposals.append(Proposal(machine: machine.id, epoch: machine.epoch))
-                mayStart = true
-            case .busy: mayStart = true
+                mayStart = mayStart || machine.holdsUpLaterOrders
+            case .busy: mayStart = mayStart || machine.holdsUpLaterOrders
             case .impossible: refused.insert(machine.id)
             }
         }
@@ -177,13 +192,18 @@ struct StartSchedule: Sendable {
 
     /// Whether the machine waits after a failed start. The cause may need time, for example a disk array that is still booting.
     private mutating func isPausing(_ machine: VirtualMachine, at now: MonotonicInstant, _ limits: StartLimits) -> Bool {
-        guard let count = machine.awaitedStart?.failures.count, count > 0 else { return false }
+        guard let awaited = machine.awaitedStart, awaited.isRestart || !awaited.failures.isEmpty else { return false }
         if let failure = failures[machine.id], failure.epoch == machine.epoch {
-            return now - failure.noticed < (count == 1 ? limits.firstPause : limits.laterPause)
+            return now - failure.noticed < min(limits.longestPause, limits.firstPause * (1 << awaited.doublings))
         }
         failures[machine.id] = Failure(epoch: machine.epoch, noticed: now)
         return true
     }
+}
+
+extension VirtualMachine {
+    /// A start that hangs, or that fails again and again, may do so for ever.
+    fileprivate var holdsUpLaterOrders: Bool { awaitedStart.map { !$0.isOverdue && $0.doublings == 0 } ?? false }
 }
 
 /// The times of automatic starts.
@@ -192,9 +212,11 @@ package struct StartLimits: Hashable, Sendable {
     package var timeout: Duration = .seconds(120)
     /// The time in which a server that is back reports its new boot. Only then does the log know what ran there.
     package var settling: Duration = .seconds(3)
-    /// The pause after the first failed start of a machine, and the pause after the second one.
-    package var firstPause: Duration = .seconds(30)
-    package var laterPause: Duration = .seconds(300)
+    /// The pause after a failed start. It doubles with each repeated failure, up to `longestPause`.
+    package var firstPause: Duration = .seconds(1)
+    package var longestPause: Duration = .seconds(120)
+    /// The time for which one attempt holds up the later orders, and other starts on its server.
+    package var attempt: Duration = .seconds(30)
     /// The time after which the master checks again whether a server can take a machine, although nothing has changed.
     package var review: Duration = .seconds(30)
 

@@ -28,6 +28,7 @@ package struct Attempts: Sendable {
     /// The last report of the placement. This server never starts it again, even if the report did not arrive.
     package private(set) var finalReport: MachineReport?
     package private(set) var isCleanup = false
+    private(set) var localReboot: LocalReboot?
 
     package init() {}
 
@@ -88,10 +89,21 @@ package struct Attempts: Sendable {
     }
 
     package mutating func saw(_ domain: DomainReport?, at now: MonotonicInstant) {
+        if let domain, case .replacing(let former)? = localReboot, domain.domain != former, domain.state != .paused, domain.state != .dying
+        {
+            localReboot = .done
+        }
         guard domain?.state == .running else { return }
         if runningSince == nil { runningSince = now }
         // The guest has resumed, even if the operation reported a failure.
         newest[.unsuspend] = nil
+    }
+
+    /// Begins to replace this domain without a master. The attempts so far say nothing about the next domain.
+    package mutating func beginLocalReboot(of domain: UInt32) {
+        localReboot = .replacing(domain)
+        newest = [:]
+        runningSince = nil
     }
 
     package mutating func reported(_ report: MachineReport) {

@@ -16,34 +16,34 @@ extension VirtualMachine {
         switch placement.domain {
         case .notStarted, .running, .halted: return true
         case .paused: return placement.isFrozen || placement.order?.action == .unpause
-        case .ended(let end): return !end.isTooSoon && requirements.endActions.action(for: end.reason)?.isRestart == true
+        case .ended(let end): return restarts(after: end.reason)
         }
+    }
+
+    /// Takes the report that the automatic start has exceeded its time limit. The placement stays, because the domain may still appear.
+    package func startOverdue(_ servers: ServerDirectory) -> MachineStep {
+        var step = MachineStep(self, servers)
+        guard placement != nil, awaitedStart?.isOverdue == false else { return step }
+        step.machine.awaitedStart?.isOverdue = true
+        if placement?.isConfirmed == true { step.explain(.automaticStartHangs(server: step.server.name)) }
+        return step
     }
 }
 
 extension MachineStep {
-    /// Ends the placement of an automatic start that has failed. The machine waits for the next attempt. After the last one, its status is
-    /// Error with the reason of each server.
+    /// Ends the placement of an automatic start that has failed. The machine waits for the next attempt.
     mutating func failAutomaticStart(_ placement: MachinePlacement, cause: Message) {
-        let short = cause.shortened(toTextBytes: PoolLimits.failedStartBytes)
-        machine.awaitedStart?.failures.append(FailedStart(server: placement.server, cause: short))
-        let failures = machine.awaitedStart?.failures ?? []
-        guard machine.awaitedStart?.isGivenUp == true else {
-            return endPlacement(
-                .off(.stopped), task: .failed,
-                cause: .automaticStartWillRepeat(cause: cause))
-        }
-        if failures.allSatisfy({ $0.cause == short }) {
-            let names = Set(failures.map { servers[$0.server].name }).sorted()
-            return endPlacement(
-                .off(.failed), task: .failed, cause: .automaticStartsFailedAlike(count: failures.count, servers: names, cause: short))
-        }
-        // A repeated failure is listed once.
-        let reasons = failures.indices.filter { !failures[..<$0].contains(failures[$0]) }
-            .map { Message.errorOnServer(server: servers[failures[$0].server].name, cause: failures[$0].cause) }
+        machine.awaitedStart?.add(FailedStart(server: placement.server, cause: cause.shortened(toTextBytes: PoolLimits.failedStartBytes)))
+        endPlacement(.off(.stopped), task: .failed, cause: .automaticStartWillRepeat(cause: cause))
+    }
 
-        endPlacement(
-            .off(.failed), task: .failed, cause: .automaticStartsFailed(count: failures.count, errors: reasons))
+    /// Ends the placement of a protected machine that should run, and leaves its next start to the master.
+    mutating func awaitRestart(doublings: Int = 0, sharedRoots: [String], cause: Message) {
+        var awaited = AwaitedStart(sharedRoots: sharedRoots)
+        awaited.isRestart = true
+        awaited.doublings = doublings
+        machine.awaitedStart = awaited
+        endPlacement(.off(.stopped), task: .failed, cause: .automaticStartWillRepeat(cause: cause))
     }
 }
 
@@ -52,7 +52,7 @@ extension MachineStopReason {
     var isFailedStart: Bool {
         switch self {
         case .startFailed, .startInterrupted, .vanished: true
-        case .requested, .poweredOffItself, .rebootedItself, .crashed: false
+        case .requested, .poweredOffItself, .rebootedItself, .crashed, .watchdogFired: false
         }
     }
 }

@@ -62,7 +62,6 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard phase == .off(.failed) else { return step }
         step.machine.phase = .off(.stopped)
-        step.machine.awaitedStart = nil
         step.explain(.empty)
         return step
     }

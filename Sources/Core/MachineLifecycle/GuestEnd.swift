@@ -15,15 +15,33 @@ extension VirtualMachine {
         guard step.server.isHeard else { return step }
         if step.machine.isDumpAwaited {
             step.explain(.dumpingGuest(reason: end.reason.message, server: step.server.name))
-        } else if shutdownMode == nil, requirements.endActions.action(for: end.reason) == .preserve {
-            let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
-            let cause = Message.guestPreserved(reason: end.reason.message, server: step.server.name, key: key, vm: name)
+        } else if shutdownMode == nil, endAction(for: end.reason) == .preserve {
+            let cause = Message.guestPreserved(reason: end.reason.message, server: step.server.name, key: key(for: end.reason), vm: name)
             step.endTask(.failed, cause: cause)
             step.explain(cause)
         } else if end.dump == nil {
             step.explain(end.reason.message, isNoted: false)
         }
         return step
+    }
+
+    /// The key of the vm.cfg that decides about this end.
+    private func key(for reason: MachineStopReason) -> String {
+        switch reason {
+        case .poweredOffItself: "on_poweroff"
+        case .rebootedItself: "on_reboot"
+        case .watchdogFired where requirements.endActions.onWatchdog != nil: "on_watchdog"
+        default: "on_crash"
+        }
+    }
+
+    /// Notes the crash of a protected guest, if the report shows one. Each placement counts once.
+    package mutating func noteCrash(in observation: MachineObservation, at time: PoolTime) {
+        guard case .ended(let reason, let isTooSoon) = observation, reason == .crashed || reason == .watchdogFired || isTooSoon,
+            let placement, isKeptRunning, shutdownMode == nil, lastCrash?.epoch != placement.epoch
+        else { return }
+        let repeats = lastCrash.map { $0.isRecent(at: time) ? $0.repeats + 1 : 0 } ?? 0
+        lastCrash = GuestCrash(epoch: placement.epoch, time: time, repeats: repeats)
     }
 
     /// Takes the result of the core dump. Its domain is destroyed after that, so that a dump is never repeated.
@@ -44,9 +62,11 @@ extension VirtualMachine {
 
     /// Takes the report that no domain of the placement exists. It is final: the server never starts this epoch again.
     ///
-    /// - Parameter sighting: an unmanaged domain of the machine, which forbids a restart.
+    /// - Parameters:
+    ///   - sighting: an unmanaged domain of the machine, which forbids a restart.
+    ///   - sharedRoots: as in `AwaitedStart`.
     package func stopped(
-        _ reason: MachineStopReason, cause: Message, sighting: Message?, _ servers: ServerDirectory
+        _ reason: MachineStopReason, cause: Message, sighting: Message?, sharedRoots: [String], _ servers: ServerDirectory
     ) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement else { return step }
@@ -61,7 +81,10 @@ extension VirtualMachine {
                 step.endPlacement(.suspended(savedState), task: .failed, cause: cause)
             }
         } else if isRestartWanted(placement, reason) {
-            if let sighting {
+            let repeats = lastCrash.flatMap { $0.epoch == placement.epoch && shutdownMode == nil ? $0.repeats : nil } ?? 0
+            if isKeptRunning, repeats > 0 || sighting != nil {
+                step.awaitRestart(doublings: repeats, sharedRoots: sharedRoots, cause: cause)
+            } else if let sighting {
                 step.endPlacement(
                     .off(.failed), task: .failed,
                     cause: .notRestarted(cause: cause, sighting: sighting))
@@ -70,6 +93,8 @@ extension VirtualMachine {
             }
         } else if step.machine.awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
+        } else if isKeptRunning, shouldRunAgain, placement.isLostInRestart(reason, session: step.server.session) {
+            step.awaitRestart(sharedRoots: sharedRoots, cause: cause)
         } else {
             let isRebootStop = reason == .rebootedItself && shutdownMode == nil && placement.end?.isTooSoon != true
             let message: Message = isRebootStop ? .offAfterReboot(cause: cause) : cause
@@ -89,7 +114,7 @@ extension VirtualMachine {
         if reason == .startInterrupted {
             return placement.domain == .notStarted(.restart) || placement.domain == .notStarted(.migration)
         }
-        return requirements.endActions.action(for: reason)?.isRestart == true && placement.end?.isTooSoon != true
+        return restarts(after: reason)
     }
 
     // MARK: The server
@@ -104,7 +129,7 @@ extension VirtualMachine {
             let reason = placement.end?.reason ?? MachineStopReason(found)
             return .report(.ended(reason, isTooSoon: placement.end?.isTooSoon ?? isTooSoon(reason, attempts, agent)))
         }
-        if shutdownMode == nil, requirements.endActions.action(for: end.reason) == .preserve { return .wait }
+        if shutdownMode == nil, endAction(for: end.reason) == .preserve { return .wait }
         if isDumpAwaited { return nextDumpStep(domain, attempts) }
         return insist(on: .destroy(domain: domain.domain), attempts, agent)
     }
@@ -112,12 +137,12 @@ extension VirtualMachine {
     /// Whether the vm.cfg asks for a restart that would probably not help.
     ///
     /// A power-off counts too: a kernel that cannot boot may power off instead of crashing.
-    private func isTooSoon(_ reason: MachineStopReason, _ attempts: Attempts, _ agent: AgentView) -> Bool {
+    func isTooSoon(_ reason: MachineStopReason, _ attempts: Attempts, _ agent: AgentView) -> Bool {
         switch placement?.order?.action {
         case .reboot, .stop: return false
         default: break
         }
-        guard requirements.endActions.action(for: reason)?.isRestart == true, let since = attempts.bootTime else { return false }
+        guard endAction(for: reason)?.isRestart == true, let since = attempts.bootTime else { return false }
         return agent.now - since < agent.limits.restartFloor
     }
 
@@ -176,12 +201,18 @@ extension MachinePlacement {
     /// The final state of the order's task when the domain is gone.
     var stopState: PoolTaskState { if case .stop? = order?.action { .done } else { .failed } }
 
+    /// Whether a restart has failed, or the domain vanished while the agent was away. An agent that is killed during a reboot without a
+    /// master leaves no other trace.
+    fileprivate func isLostInRestart(_ reason: MachineStopReason, session present: SessionNumber) -> Bool {
+        domain == .notStarted(.restart) ? reason.isFailedStart : reason == .vanished && session != present
+    }
+
     fileprivate func offReason(after reason: MachineStopReason) -> OffReason {
         switch reason {
         case .requested, .startInterrupted: .stopped
         // If the guest ended too soon, a restart was wanted but refused.
         case .poweredOffItself, .rebootedItself: end?.isTooSoon == true ? .failed : .stopped
-        case .crashed, .vanished, .startFailed: .failed
+        case .crashed, .watchdogFired, .vanished, .startFailed: .failed
         }
     }
 }
@@ -191,7 +222,7 @@ extension MachineStopReason {
     fileprivate var isWithoutRun: Bool {
         switch self {
         case .startFailed, .startInterrupted, .requested: true
-        case .poweredOffItself, .rebootedItself, .crashed, .vanished: false
+        case .poweredOffItself, .rebootedItself, .crashed, .watchdogFired, .vanished: false
         }
     }
 
@@ -200,6 +231,7 @@ extension MachineStopReason {
         case .powerOff: self = .poweredOffItself
         case .reboot: self = .rebootedItself
         case .crash: self = .crashed
+        case .watchdog: self = .watchdogFired
         }
     }
 }

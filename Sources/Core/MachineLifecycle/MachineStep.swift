@@ -128,6 +128,7 @@ package struct MachineStep: Sendable {
     mutating func leave() {
         guard let placement = machine.placement else { return }
         abandonCopy()
+        machine.awaitedStart?.isOverdue = false
         // This is set even without a report that the machine ran. A server that lost its power may have started it before.
         machine.lastServer = placement.server
     }

@@ -11,6 +11,8 @@ package struct NextStep: Sendable {
     package var isCancelling = false
     /// Stops waiting for the present operation.
     package var isAbandoning = false
+    /// The domain whose reboot without a master begins with `operation`.
+    package var rebooting: UInt32?
 
     static let wait = NextStep()
 
@@ -57,10 +59,12 @@ package struct AgentView: Sendable {
     package let taskCause: Message?
     /// The devices and folders that are released to users.
     package let allowedDiskPaths: [String]
+    /// Whether the server has no master, and no job works on the machine's disks.
+    package let mayRebootAlone: Bool
 
     package init(
         pool: PoolID, server: ServerID, session: SessionNumber, now: MonotonicInstant, isStopping: Bool, limits: OperationLimits,
-        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = []
+        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = [], mayRebootAlone: Bool
     ) {
         self.pool = pool
         self.server = server
@@ -71,6 +75,7 @@ package struct AgentView: Sendable {
         self.sighting = sighting
         self.taskCause = taskCause
         self.allowedDiskPaths = allowedDiskPaths
+        self.mayRebootAlone = mayRebootAlone
     }
 }
 
@@ -81,6 +86,7 @@ extension VirtualMachine {
         guard let placement else { return .wait }
         if let attempt = attempts.underWay { return nextStep(during: attempt, domain, agent) }
         if let final = attempts.finalReport { return nextStep(after: final, domain, placement, attempts, agent) }
+        if let step = nextStepOfLocalReboot(domain, placement, attempts, agent) { return step }
         guard let domain else { return nextStepWithoutDomain(placement, attempts, agent) }
         switch domain.state {
         case .dying: return .wait
@@ -162,7 +168,7 @@ extension VirtualMachine {
         after final: MachineReport, _ domain: DomainReport?, _ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView
     ) -> NextStep {
         var step = NextStep()
-        if let domain, domain.state == .paused, !placement.isStarted {
+        if let domain, domain.state == .paused, !placement.isStarted || attempts.localReboot?.isUnderWay == true {
             step = insist(on: .destroy(domain: domain.domain), attempts, agent)
         }
         step.report = final

@@ -79,7 +79,7 @@ extension VirtualMachine {
 
     private var isStopWanted: Bool { if case .stop? = placement?.order?.action { true } else { false } }
 
-    private func specification(_ agent: AgentView) -> DomainSpecification {
+    func specification(_ agent: AgentView) -> DomainSpecification {
         DomainSpecification(
             ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: name, uuid: uuid, configuration: configuration,
             requirements: requirements,
@@ -88,7 +88,7 @@ extension VirtualMachine {
     }
 
     /// The reason why no domain of the placement exists, as far as it is known.
-    private func reasonForAbsence(
+    func reasonForAbsence(
         _ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView
     ) -> (MachineStopReason, Message) {
         switch placement.order?.action {
@@ -107,12 +107,13 @@ extension VirtualMachine {
         if case .reboot? = placement.order?.action { return (.requested, .guestHasStopped) }
         if let end = placement.end {
             let cause = Message.sequence([end.reason.message, end.dump?.message ?? .empty])
-            guard end.isTooSoon else { return (end.reason, cause) }
+            guard end.isTooSoon, !isKeptRunning else { return (end.reason, cause) }
             let floor = agent.limits.restartFloor.components.seconds
             return (
                 end.reason, .restartLoopAvoided(cause: cause, seconds: floor, vm: name)
             )
         }
+        if attempts.localReboot?.isUnderWay == true { return (.rebootedItself, .guestAskedForReboot) }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.message) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {
             return (.startFailed, .startHasFailed(resume: placement.savedState != nil, cause: failure))

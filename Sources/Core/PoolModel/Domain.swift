@@ -29,6 +29,7 @@ package enum DomainEnd: String, Hashable, Sendable {
     case powerOff
     case reboot
     case crash
+    case watchdog
 }
 
 /// One domain as the hypervisor reports it. Domain-0 is not reported.

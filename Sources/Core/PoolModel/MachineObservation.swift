@@ -13,6 +13,10 @@ package enum MachineObservation: Hashable, Sendable {
     /// The memory is in the saved state, complete and durable. The domain is suspended. The server destroys it once this report is
     /// committed.
     case suspended
+    /// The guest rebooted itself while the server had no master. This domain has replaced the former one, under the same epoch.
+    case rebooted(domain: UInt32)
+    /// The automatic start has exceeded its time limit. The server goes on with it.
+    case startOverdue
     /// Memory and virtual CPUs match the requirements.
     case resized
     /// The device change of this task is done.
@@ -43,6 +47,8 @@ package enum MachineStopReason: String, Hashable, Sendable {
     case rebootedItself
     /// The guest crashed.
     case crashed
+    /// The guest armed its watchdog, and then stopped feeding it.
+    case watchdogFired
     /// The domain disappeared for an unknown reason.
     case vanished
     /// The start failed. Nothing runs.
@@ -59,6 +65,7 @@ extension MachineStopReason {
         case .poweredOffItself: .guestPoweredOff
         case .rebootedItself: .guestAskedForReboot
         case .crashed: .guestCrashed
+        case .watchdogFired: .guestWatchdogFired
         case .vanished: .guestVanished
         case .startFailed: .startFailedWithoutCause
         case .startInterrupted: .startWasInterrupted

@@ -29,6 +29,8 @@ package struct MachinePlacement: Hashable, Sendable {
     package var order: PendingOperation?
     /// The size before a resize that the server has not confirmed. The larger of both sizes stays reserved, whatever the order is.
     package var formerSize: MachineSize?
+    /// The domain that the server has built for the last reboot without a master.
+    package var rebootedDomain: UInt32?
     package var protection = PlacementProtection.off
     /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it. With the
     /// phase `running`, the holder itself has reported the freeze.
@@ -42,7 +44,7 @@ package struct MachinePlacement: Hashable, Sendable {
         self.order = order
     }
 
-    /// Whether the server has reported that the domain ran. Such a placement is never started again.
+    /// Whether the server has reported that the domain ran. After that, only a reboot without a master builds another domain.
     package var isStarted: Bool { if case .notStarted = domain { false } else { true } }
 
     /// Whether its guest is about to boot, and does not continue from a saved state or from another server.
@@ -123,7 +125,7 @@ package enum ShutdownMode: Hashable, Sendable {
 /// The end of a guest that ended by itself.
 package struct MachineEnd: Hashable, Sendable {
     package let reason: MachineStopReason
-    /// Whether the guest ended so soon after its start that it is not restarted.
+    /// Whether the guest ended so soon after its start that it is not restarted at once.
     package let isTooSoon: Bool
     /// The result of the core dump. Nil while the result is unknown, and if no dump is wanted.
     package var dump: MachineDump?

@@ -88,28 +88,28 @@ package enum MachineEndAction: String, Hashable, Sendable, CaseIterable {
     package var isCoreDump: Bool { self == .coreDumpDestroy || self == .coreDumpRestart }
 }
 
-/// The actions for the ways in which a guest ends by itself. The defaults are those of xl (xl.cfg(5)).
+/// The actions for the ways in which a guest ends by itself. `VirtualMachine.endAction(for:)` chooses among them.
 package struct MachineEndActions: Hashable, Sendable {
     package var onPowerOff = MachineEndAction.destroy
     package var onReboot = MachineEndAction.restart
-    package var onCrash = MachineEndAction.destroy
+    /// Nil if the vm.cfg names none. A protected guest is then restarted, and any other one is destroyed.
+    package var onCrash: MachineEndAction?
+    /// Nil if the vm.cfg names none. The action for a crash counts then.
+    package var onWatchdog: MachineEndAction?
+
+    /// The word of the API for a nil `onCrash`.
+    package static let automaticWord = "auto"
+    /// All words of the API for `onCrash`.
+    package static let crashWords = [automaticWord] + MachineEndAction.allCases.map(\.rawValue)
 
     package init() {}
 
-    package init(onPowerOff: MachineEndAction, onReboot: MachineEndAction, onCrash: MachineEndAction) {
+    package init(onPowerOff: MachineEndAction, onReboot: MachineEndAction, onCrash: MachineEndAction?, onWatchdog: MachineEndAction? = nil)
+    {
         self.onPowerOff = onPowerOff
         self.onReboot = onReboot
         self.onCrash = onCrash
-    }
-
-    /// Returns the action for a reason. Nil if the reason has no action.
-    package func action(for reason: MachineStopReason) -> MachineEndAction? {
-        switch reason {
-        case .poweredOffItself: onPowerOff
-        case .rebootedItself: onReboot
-        case .crashed: onCrash
-        case .requested, .vanished, .startFailed, .startInterrupted: nil
-        }
+        self.onWatchdog = onWatchdog
     }
 }
 

@@ -61,9 +61,9 @@ extension VirtualMachine {
         case .running: .running
         case .paused: .paused
         case .ended(let end):
-            switch requirements.endActions.action(for: end.reason) {
+            switch endAction(for: end.reason) {
             case .preserve: .error
-            case let action: action?.isRestart == true && !end.isTooSoon ? .rebooting : .shuttingDown
+            default: restarts(after: end.reason) ? .rebooting : .shuttingDown
             }
         }
     }

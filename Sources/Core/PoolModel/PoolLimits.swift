@@ -128,11 +128,11 @@ package enum PoolLimits {
     package static let startOrders = 0...9
     /// The time from an automatic start until the next order begins, in whole seconds.
     package static let startDelaySeconds = 0...600
-    /// The attempts to start one machine automatically.
-    package static let automaticAttempts = 3
+    /// The number of times that the pause between automatic starts can double.
+    package static let pauseDoublings = 16
     /// The machines that one server starts automatically at the same time.
     package static let automaticStartsOfServer = 2
-    /// The length of the cause of one failed automatic start. The causes of all attempts fit into the cause of a status.
+    /// The length of the cause of one failed automatic start.
     package static let failedStartBytes = 256
 
     /// Returns a text from outside the pool, cut to the limit.

@@ -36,6 +36,7 @@ package struct VirtualMachine: Hashable, Sendable {
     package var group: GroupID?
     /// Set from the loss of a running machine's server until the machine runs again, or until an operator decides otherwise.
     package var awaitedStart: AwaitedStart?
+    package var lastCrash: GuestCrash?
     /// The leftovers of ended migrations on servers, oldest first.
     package var leftovers: [MachineLeftover] = []
     /// The beginning of the last attempt to migrate it. Nil if there was none since the pool has data format 3.
@@ -84,12 +85,12 @@ extension VirtualMachine {
     package var isProtected: Bool { placement?.protection == .on }
 
     /// Whether the machine is off, and the pool starts it by itself as soon as a server can take it.
-    package var waitsForStart: Bool { placement == nil && awaitedStart?.isGivenUp == false }
+    package var waitsForStart: Bool { placement == nil && awaitedStart != nil }
 
-    /// Its place in the sequence of automatic starts. Nil if it waits for none, or for no further one.
+    /// Its place in the sequence of automatic starts. Nil if it waits for none.
     package var awaitedOrder: Int? {
-        guard let awaitedStart, !awaitedStart.isGivenUp else { return nil }
-        return lastServer == nil ? AwaitedStart.orderOfNew : autostart.order
+        guard let awaitedStart else { return nil }
+        return lastServer == nil || awaitedStart.isRestart ? AwaitedStart.orderOfNew : autostart.order
     }
 
     /// The task that has not ended.
@@ -148,10 +149,31 @@ extension VirtualMachine {
         return reserved
     }
 
+    /// Whether the machine is placed with protection, confirmed or not. The pool then keeps its guest running.
+    package var isKeptRunning: Bool { placement.map { $0.protection != .off } ?? false }
+
+    /// Returns the action after the guest has ended for this reason. Nil if the reason has no action.
+    package func endAction(for reason: MachineStopReason) -> MachineEndAction? {
+        let actions = requirements.endActions
+        let onCrash = actions.onCrash ?? (isKeptRunning ? .restart : .destroy)
+        return switch reason {
+        case .poweredOffItself: actions.onPowerOff
+        case .rebootedItself: actions.onReboot
+        case .crashed: onCrash
+        case .watchdogFired: actions.onWatchdog ?? onCrash
+        case .requested, .vanished, .startFailed, .startInterrupted: nil
+        }
+    }
+
+    /// Whether the guest runs again after this end, unless an order says otherwise.
+    package func restarts(after reason: MachineStopReason) -> Bool {
+        endAction(for: reason)?.isRestart == true && (isKeptRunning || placement?.end?.isTooSoon != true)
+    }
+
     /// Whether the domain of the ended guest is kept until the guest's memory is dumped. A forced stop or reboot does not wait for the
     /// dump.
     package var isDumpAwaited: Bool {
         guard let end = placement?.end, end.dump == nil, shutdownMode != .destroy else { return false }
-        return requirements.endActions.action(for: end.reason)?.isCoreDump ?? false
+        return endAction(for: end.reason)?.isCoreDump ?? false
     }
 }

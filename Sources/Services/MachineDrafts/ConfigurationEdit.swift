@@ -10,7 +10,7 @@ package import VMConfigFile
 package enum ConfigurationEdit {
     static let bootLetters = "acdn"
     /// The action after a crash. The other actions of xl are accepted in a vm.cfg only, with a warning.
-    static let crashActions = MachineEndAction.allCases.map(\.rawValue)
+    static let crashActions = MachineEndActions.crashWords
     package static let descriptionBytes = 1_024
 
     package static func configurationVersion(of machine: VirtualMachine) -> String {
@@ -61,8 +61,10 @@ package enum ConfigurationEdit {
             try checkIdentity(of: base.settings, machine, former.settings)
         }
         let edits = edits(wanted, of: machine, base.settings)
+        let removed: Set<String> = wanted.onCrash == MachineEndActions.automaticWord ? ["on_crash"] : []
         let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
-        let text = try hardware.applied(to: try edited { () throws(DomainConfigurationError) in try base.setting(edits) })
+        let text = try hardware.applied(
+            to: try edited { () throws(DomainConfigurationError) in try base.setting(edits, removing: removed) })
         try checkMaximum(wanted, of: machine)
         let new = text.utf8.elementsEqual(base.text.utf8) ? base : try MachineReading.parse(text)
         var settings = new.settings
@@ -140,7 +142,7 @@ package enum ConfigurationEdit {
         if let maximum = wanted.maximumMemoryMiB { edits.append(ValueEdit("maxmem", .number(maximum))) }
         if let maximum = wanted.maximumVirtualCPUs { edits.append(ValueEdit("maxvcpus", .number(maximum))) }
         if let order = wanted.bootOrder { edits.append(ValueEdit("boot", .text(order))) }
-        if let action = wanted.onCrash { edits.append(ValueEdit("on_crash", .text(action))) }
+        if let action = wanted.onCrash, action != MachineEndActions.automaticWord { edits.append(ValueEdit("on_crash", .text(action))) }
         if let isOn = wanted.display { edits += settings.displayEdits(isOn: isOn) }
         if let text = wanted.description { edits.append(ValueEdit("OVM_description", .text(text))) }
         return edits

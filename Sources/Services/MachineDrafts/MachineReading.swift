@@ -99,7 +99,8 @@ package struct MachineReading: Hashable, Sendable {
             endActions: MachineEndActions(
                 onPowerOff: MachineEndAction(settings.actions.action(on: .poweroff)),
                 onReboot: MachineEndAction(settings.actions.action(on: .reboot)),
-                onCrash: MachineEndAction(settings.actions.action(on: .crash))))
+                onCrash: settings.actions[event: .crash].map { MachineEndAction($0) },
+                onWatchdog: settings.actions[event: .watchdog].map { MachineEndAction($0) }))
     }
 
     private static func domainType(_ settings: DomainSettings) -> PoolModel.DomainType {

@@ -62,7 +62,8 @@ extension RequirementsDocument {
             diskPaths: requirements.diskPaths, newImageMiB: requirements.newImageSize.count,
             maximumMemoryMiB: requirements.maximumMemory.count, maximumVirtualCPUs: requirements.maximumVirtualCPUs,
             onPowerOff: requirements.endActions.onPowerOff.rawValue, onReboot: requirements.endActions.onReboot.rawValue,
-            onCrash: requirements.endActions.onCrash.rawValue)
+            onCrash: requirements.endActions.onCrash?.rawValue ?? MachineEndActions.automaticWord)
+        onWatchdog = requirements.endActions.onWatchdog?.rawValue
     }
 }
 

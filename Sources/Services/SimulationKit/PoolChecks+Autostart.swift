@@ -28,6 +28,8 @@ extension PoolChecks {
     var unstarted: String? {
         for machine in reference.machinesInOrder where machine.waitsForStart {
             guard reference.outlook(ofStarting: machine) != .impossible else { continue }
+            // A host can refuse a start for ever, for example beside the domain of a deleted machine with the same name.
+            if let awaited = machine.awaitedStart, !awaited.failures.isEmpty, awaited.doublings >= 3 { continue }
             return
                 "Virtual machine \(machine.name) should run again, but is off: \(reference.blockedReason(toStarting: machine)?.words ?? "")"
         }

@@ -162,6 +162,7 @@ extension PoolSimulation {
             server.runningDomains.map { (server, $0.domain) }
         }
         guard let (server, domain) = random.choice(running) else { return }
-        endGuest(of: domain, on: server, random.choice([DomainEnd.powerOff, .crash, .reboot]) ?? .powerOff)
+        let failure: DomainEnd = domain.isMultiple(of: 2) ? .watchdog : .crash
+        endGuest(of: domain, on: server, random.choice([DomainEnd.powerOff, failure, .reboot]) ?? .powerOff)
     }
 }

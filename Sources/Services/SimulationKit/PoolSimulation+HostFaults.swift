@@ -62,6 +62,7 @@ extension PoolSimulation {
             case .powerOff: .powerOff
             case .reboot: .reboot
             case .crash: .crash
+            case .watchdog: .watchdog
             }
         control(.endGuest(domain: domain, guestEnd), server)
     }

@@ -27,8 +27,8 @@ package struct SimulationSettings: Hashable, Sendable {
         var limits = StartLimits()
         limits.timeout = .seconds(4)
         limits.settling = .milliseconds(500)
-        limits.firstPause = .seconds(1)
-        limits.laterPause = .seconds(2)
+        limits.longestPause = .seconds(2)
+        limits.attempt = .seconds(3)
         limits.review = .seconds(1)
         return limits
     }

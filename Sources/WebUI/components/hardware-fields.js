@@ -11,6 +11,7 @@ export const SYSTEMS = { linux: "Linux", windows: "Windows", other: "Another sys
  * @type {Record<API.Requirements["onCrash"], string>}
  */
 export const CRASH_ACTIONS = {
+  auto: "It starts again if it is protected",
   destroy: "It is switched off",
   restart: "It starts again",
   preserve: "It stays as it is, for an analysis",

@@ -121,6 +121,7 @@ export function Configuration({ machine, detail, canAct }) {
             ["Firmware", FIRMWARES[detail?.firmware]],
             ["Boot order", bootWords(detail?.bootOrder)],
             ["After a crash", CRASH_ACTIONS[requirements.onCrash]],
+            ["After its watchdog fires", requirements.onWatchdog && CRASH_ACTIONS[requirements.onWatchdog]],
             ["UUID", html`<code>${machine.uuid}</code>`],
           ]}
         />

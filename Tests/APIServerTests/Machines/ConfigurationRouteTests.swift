@@ -51,6 +51,8 @@ struct ConfigurationRouteTests {
 
         #expect(allowed.status == 200, "\(allowed.text)")
         #expect(try allowed.document(MachineDocument.self).requirements.onCrash == "preserve")
+        let reset = try await scene.send("PATCH", "/v1/vms/web01", #"{"onCrash": "auto"}"#)
+        #expect(try reset.document(MachineDocument.self).requirements.onCrash == "auto")
         #expect(
             refused.status == 409 && refused.problem?.code == Message.changeNeedsPowerOff.code
                 && refused.problem?.remedy?.action == "vm-stop", "\(refused.text)")

@@ -50,7 +50,7 @@ struct MachineRouteTests {
                     domainType: "pv", memoryMiB: 1_024, virtualCPUs: 2,
                     interfaces: [1, 2].map { InterfaceDocument(bridge: "xenbr0", rateKbps: 10_000, mac: "02:7d:10:00:00:0\($0)") },
                     diskPaths: ["/OVS/web01.img"], newImageMiB: 0, maximumMemoryMiB: 1_024,
-                    maximumVirtualCPUs: 2, onPowerOff: "destroy", onReboot: "restart", onCrash: "destroy"))
+                    maximumVirtualCPUs: 2, onPowerOff: "destroy", onReboot: "restart", onCrash: "auto"))
         #expect(UniqueIdentifier(created.uuid) != nil)
     }
 

@@ -169,7 +169,7 @@ struct OpenAPITests {
             ("ServerFacts.domainTypes", DomainType.allCases.map(\.rawValue)), ("Machine.status", MachineStatus.allCases.map(\.rawValue)),
             ("PlacedMachine.status", MachineStatus.allCases.map(\.rawValue)), ("Machine.intent", MachineIntent.allCases.map(\.rawValue)),
             ("Machine.operations", MachineOperation.allCases.map(\.rawValue)),
-            ("Requirements.onCrash", MachineEndAction.allCases.map(\.rawValue)),
+            ("Requirements.onCrash", MachineEndActions.crashWords),
             ("Refusal.type", PlacementRefusalType.allCases.map(\.rawValue)), ("Rule.kind", RuleKind.allCases.map(\.rawValue)),
             ("Rule.strength", RuleStrength.allCases.map(\.rawValue)), ("Token.status", TokenStatusWord.allCases.map(\.rawValue)),
             ("Account.role", OperatorRole.allCases.map(\.word)), ("Account.status", AccountStatusWord.allCases.map(\.rawValue)),

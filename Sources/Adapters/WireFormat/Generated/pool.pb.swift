@@ -313,7 +313,10 @@ nonisolated struct WireRequirements: Sendable {
 
   var onReboot: String = String()
 
+  /// These two are empty if the vm.cfg names no action.
   var onCrash: String = String()
+
+  var onWatchdog: String = String()
 
   /// The access mode of each disk, as in vm.cfg. Empty if all are "w".
   var diskAccess: [String] = []
@@ -1425,165 +1428,161 @@ nonisolated struct WirePreferredServers: Sendable {
 }
 
 /// A new configuration text. `basis` is the digest of the configuration that it is based on.
-nonisolated struct WireChangeConfiguration: Sendable {
+nonisolated struct WireChangeConfiguration: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var basis: UInt64 = 0
+  var basis: UInt64 {
+    get {_storage._basis}
+    set {_uniqueStorage()._basis = newValue}
+  }
 
-  var configuration: String = String()
+  var configuration: String {
+    get {_storage._configuration}
+    set {_uniqueStorage()._configuration = newValue}
+  }
 
   var requirements: WireRequirements {
-    get {_requirements ?? WireRequirements()}
-    set {_requirements = newValue}
+    get {_storage._requirements ?? WireRequirements()}
+    set {_uniqueStorage()._requirements = newValue}
   }
   /// Returns true if `requirements` has been explicitly set.
-  var hasRequirements: Bool {self._requirements != nil}
+  var hasRequirements: Bool {_storage._requirements != nil}
   /// Clears the value of `requirements`. Subsequent reads from it will return its default value.
-  mutating func clearRequirements() {self._requirements = nil}
+  mutating func clearRequirements() {_uniqueStorage()._requirements = nil}
 
-  var keepsDomain: Bool = false
+  var keepsDomain: Bool {
+    get {_storage._keepsDomain}
+    set {_uniqueStorage()._keepsDomain = newValue}
+  }
 
   var hostSettings: WireHostSettings {
-    get {_hostSettings ?? WireHostSettings()}
-    set {_hostSettings = newValue}
+    get {_storage._hostSettings ?? WireHostSettings()}
+    set {_uniqueStorage()._hostSettings = newValue}
   }
   /// Returns true if `hostSettings` has been explicitly set.
-  var hasHostSettings: Bool {self._hostSettings != nil}
+  var hasHostSettings: Bool {_storage._hostSettings != nil}
   /// Clears the value of `hostSettings`. Subsequent reads from it will return its default value.
-  mutating func clearHostSettings() {self._hostSettings = nil}
+  mutating func clearHostSettings() {_uniqueStorage()._hostSettings = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _requirements: WireRequirements? = nil
-  fileprivate var _hostSettings: WireHostSettings? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireChangeMachine: @unchecked Sendable {
+nonisolated struct WireChangeMachine: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var name: String {
-    get {_storage._name ?? String()}
-    set {_uniqueStorage()._name = newValue}
+    get {_name ?? String()}
+    set {_name = newValue}
   }
   /// Returns true if `name` has been explicitly set.
-  var hasName: Bool {_storage._name != nil}
+  var hasName: Bool {self._name != nil}
   /// Clears the value of `name`. Subsequent reads from it will return its default value.
-  mutating func clearName() {_uniqueStorage()._name = nil}
+  mutating func clearName() {self._name = nil}
 
   var mebibytes: Int64 {
-    get {_storage._mebibytes ?? 0}
-    set {_uniqueStorage()._mebibytes = newValue}
+    get {_mebibytes ?? 0}
+    set {_mebibytes = newValue}
   }
   /// Returns true if `mebibytes` has been explicitly set.
-  var hasMebibytes: Bool {_storage._mebibytes != nil}
+  var hasMebibytes: Bool {self._mebibytes != nil}
   /// Clears the value of `mebibytes`. Subsequent reads from it will return its default value.
-  mutating func clearMebibytes() {_uniqueStorage()._mebibytes = nil}
+  mutating func clearMebibytes() {self._mebibytes = nil}
 
   var virtualCpus: Int64 {
-    get {_storage._virtualCpus ?? 0}
-    set {_uniqueStorage()._virtualCpus = newValue}
+    get {_virtualCpus ?? 0}
+    set {_virtualCpus = newValue}
   }
   /// Returns true if `virtualCpus` has been explicitly set.
-  var hasVirtualCpus: Bool {_storage._virtualCpus != nil}
+  var hasVirtualCpus: Bool {self._virtualCpus != nil}
   /// Clears the value of `virtualCpus`. Subsequent reads from it will return its default value.
-  mutating func clearVirtualCpus() {_uniqueStorage()._virtualCpus = nil}
+  mutating func clearVirtualCpus() {self._virtualCpus = nil}
 
   var preferredServers: WirePreferredServers {
-    get {_storage._preferredServers ?? WirePreferredServers()}
-    set {_uniqueStorage()._preferredServers = newValue}
+    get {_preferredServers ?? WirePreferredServers()}
+    set {_preferredServers = newValue}
   }
   /// Returns true if `preferredServers` has been explicitly set.
-  var hasPreferredServers: Bool {_storage._preferredServers != nil}
+  var hasPreferredServers: Bool {self._preferredServers != nil}
   /// Clears the value of `preferredServers`. Subsequent reads from it will return its default value.
-  mutating func clearPreferredServers() {_uniqueStorage()._preferredServers = nil}
+  mutating func clearPreferredServers() {self._preferredServers = nil}
 
   /// The machine is added to the first rules and removed from the second ones.
-  var addedRules: [String] {
-    get {_storage._addedRules}
-    set {_uniqueStorage()._addedRules = newValue}
-  }
+  var addedRules: [String] = []
 
-  var removedRules: [String] {
-    get {_storage._removedRules}
-    set {_uniqueStorage()._removedRules = newValue}
-  }
+  var removedRules: [String] = []
 
   /// Whether a running machine may lose more than half of its memory.
-  var isForced: Bool {
-    get {_storage._isForced}
-    set {_uniqueStorage()._isForced = newValue}
-  }
+  var isForced: Bool = false
 
   var autostart: Bool {
-    get {_storage._autostart ?? false}
-    set {_uniqueStorage()._autostart = newValue}
+    get {_autostart ?? false}
+    set {_autostart = newValue}
   }
   /// Returns true if `autostart` has been explicitly set.
-  var hasAutostart: Bool {_storage._autostart != nil}
+  var hasAutostart: Bool {self._autostart != nil}
   /// Clears the value of `autostart`. Subsequent reads from it will return its default value.
-  mutating func clearAutostart() {_uniqueStorage()._autostart = nil}
+  mutating func clearAutostart() {self._autostart = nil}
 
   var startOrder: Int64 {
-    get {_storage._startOrder ?? 0}
-    set {_uniqueStorage()._startOrder = newValue}
+    get {_startOrder ?? 0}
+    set {_startOrder = newValue}
   }
   /// Returns true if `startOrder` has been explicitly set.
-  var hasStartOrder: Bool {_storage._startOrder != nil}
+  var hasStartOrder: Bool {self._startOrder != nil}
   /// Clears the value of `startOrder`. Subsequent reads from it will return its default value.
-  mutating func clearStartOrder() {_uniqueStorage()._startOrder = nil}
+  mutating func clearStartOrder() {self._startOrder = nil}
 
   var startDelaySeconds: Int64 {
-    get {_storage._startDelaySeconds ?? 0}
-    set {_uniqueStorage()._startDelaySeconds = newValue}
+    get {_startDelaySeconds ?? 0}
+    set {_startDelaySeconds = newValue}
   }
   /// Returns true if `startDelaySeconds` has been explicitly set.
-  var hasStartDelaySeconds: Bool {_storage._startDelaySeconds != nil}
+  var hasStartDelaySeconds: Bool {self._startDelaySeconds != nil}
   /// Clears the value of `startDelaySeconds`. Subsequent reads from it will return its default value.
-  mutating func clearStartDelaySeconds() {_uniqueStorage()._startDelaySeconds = nil}
+  mutating func clearStartDelaySeconds() {self._startDelaySeconds = nil}
 
   var configuration: WireChangeConfiguration {
-    get {_storage._configuration ?? WireChangeConfiguration()}
-    set {_uniqueStorage()._configuration = newValue}
+    get {_configuration ?? WireChangeConfiguration()}
+    set {_configuration = newValue}
   }
   /// Returns true if `configuration` has been explicitly set.
-  var hasConfiguration: Bool {_storage._configuration != nil}
+  var hasConfiguration: Bool {self._configuration != nil}
   /// Clears the value of `configuration`. Subsequent reads from it will return its default value.
-  mutating func clearConfiguration() {_uniqueStorage()._configuration = nil}
+  mutating func clearConfiguration() {self._configuration = nil}
 
   var protection: String {
-    get {_storage._protection ?? String()}
-    set {_uniqueStorage()._protection = newValue}
+    get {_protection ?? String()}
+    set {_protection = newValue}
   }
   /// Returns true if `protection` has been explicitly set.
-  var hasProtection: Bool {_storage._protection != nil}
+  var hasProtection: Bool {self._protection != nil}
   /// Clears the value of `protection`. Subsequent reads from it will return its default value.
-  mutating func clearProtection() {_uniqueStorage()._protection = nil}
+  mutating func clearProtection() {self._protection = nil}
 
-  var nextStart: OneOf_NextStart? {
-    get {return _storage._nextStart}
-    set {_uniqueStorage()._nextStart = newValue}
-  }
+  var nextStart: WireChangeMachine.OneOf_NextStart? = nil
 
   var savedConfiguration: WireChangeConfiguration {
     get {
-      if case .savedConfiguration(let v)? = _storage._nextStart {return v}
+      if case .savedConfiguration(let v)? = nextStart {return v}
       return WireChangeConfiguration()
     }
-    set {_uniqueStorage()._nextStart = .savedConfiguration(newValue)}
+    set {nextStart = .savedConfiguration(newValue)}
   }
 
   var discardsSaved: Bool {
     get {
-      if case .discardsSaved(let v)? = _storage._nextStart {return v}
+      if case .discardsSaved(let v)? = nextStart {return v}
       return false
     }
-    set {_uniqueStorage()._nextStart = .discardsSaved(newValue)}
+    set {nextStart = .discardsSaved(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1596,7 +1595,15 @@ nonisolated struct WireChangeMachine: @unchecked Sendable {
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _name: String? = nil
+  fileprivate var _mebibytes: Int64? = nil
+  fileprivate var _virtualCpus: Int64? = nil
+  fileprivate var _preferredServers: WirePreferredServers? = nil
+  fileprivate var _autostart: Bool? = nil
+  fileprivate var _startOrder: Int64? = nil
+  fileprivate var _startDelaySeconds: Int64? = nil
+  fileprivate var _configuration: WireChangeConfiguration? = nil
+  fileprivate var _protection: String? = nil
 }
 
 /// A change of one device. The texts are elements of lists in a configuration.
@@ -1862,6 +1869,22 @@ nonisolated struct WireObserved: Sendable {
     set {observation = .deviceChanged(newValue)}
   }
 
+  var rebootedDomain: UInt32 {
+    get {
+      if case .rebootedDomain(let v)? = observation {return v}
+      return 0
+    }
+    set {observation = .rebootedDomain(newValue)}
+  }
+
+  var startOverdue: Bool {
+    get {
+      if case .startOverdue(let v)? = observation {return v}
+      return false
+    }
+    set {observation = .startOverdue(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Observation: Equatable, Sendable {
@@ -1876,6 +1899,8 @@ nonisolated struct WireObserved: Sendable {
     case suspended(Bool)
     /// The task that changed the device.
     case deviceChanged(UInt64)
+    case rebootedDomain(UInt32)
+    case startOverdue(Bool)
 
   }
 
@@ -3786,30 +3811,27 @@ nonisolated struct WireRestoreCreate: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireRestoreReplace: @unchecked Sendable {
+nonisolated struct WireRestoreReplace: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var change: WireChangeConfiguration {
-    get {_storage._change ?? WireChangeConfiguration()}
-    set {_uniqueStorage()._change = newValue}
+    get {_change ?? WireChangeConfiguration()}
+    set {_change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  var hasChange: Bool {_storage._change != nil}
+  var hasChange: Bool {self._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  mutating func clearChange() {_uniqueStorage()._change = nil}
+  mutating func clearChange() {self._change = nil}
 
-  var keepsDisks: Bool {
-    get {_storage._keepsDisks}
-    set {_uniqueStorage()._keepsDisks = newValue}
-  }
+  var keepsDisks: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _change: WireChangeConfiguration? = nil
 }
 
 nonisolated struct WireRestoreTest: Sendable {
@@ -4647,35 +4669,29 @@ nonisolated struct WireTemplateRequest: Sendable {
   init() {}
 }
 
-nonisolated struct WireTemplateChange: @unchecked Sendable {
+nonisolated struct WireTemplateChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  var name: String = String()
 
-  var description_p: String {
-    get {_storage._description_p}
-    set {_uniqueStorage()._description_p = newValue}
-  }
+  var description_p: String = String()
 
   var configuration: WireChangeConfiguration {
-    get {_storage._configuration ?? WireChangeConfiguration()}
-    set {_uniqueStorage()._configuration = newValue}
+    get {_configuration ?? WireChangeConfiguration()}
+    set {_configuration = newValue}
   }
   /// Returns true if `configuration` has been explicitly set.
-  var hasConfiguration: Bool {_storage._configuration != nil}
+  var hasConfiguration: Bool {self._configuration != nil}
   /// Clears the value of `configuration`. Subsequent reads from it will return its default value.
-  mutating func clearConfiguration() {_uniqueStorage()._configuration = nil}
+  mutating func clearConfiguration() {self._configuration = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _configuration: WireChangeConfiguration? = nil
 }
 
 /// A disk image within an uploaded package.
@@ -7917,103 +7933,109 @@ nonisolated struct WirePendingSuspend: Sendable {
   fileprivate var _savedState: WireSavedState? = nil
 }
 
-nonisolated struct WirePendingOperation: Sendable {
+nonisolated struct WirePendingOperation: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var task: UInt64 {
-    get {_task ?? 0}
-    set {_task = newValue}
+    get {_storage._task ?? 0}
+    set {_uniqueStorage()._task = newValue}
   }
   /// Returns true if `task` has been explicitly set.
-  var hasTask: Bool {self._task != nil}
+  var hasTask: Bool {_storage._task != nil}
   /// Clears the value of `task`. Subsequent reads from it will return its default value.
-  mutating func clearTask() {self._task = nil}
+  mutating func clearTask() {_uniqueStorage()._task = nil}
 
-  var isWaiting: Bool = false
+  var isWaiting: Bool {
+    get {_storage._isWaiting}
+    set {_uniqueStorage()._isWaiting = newValue}
+  }
 
   var thenAwaited: WireAwaitedStart {
-    get {_thenAwaited ?? WireAwaitedStart()}
-    set {_thenAwaited = newValue}
+    get {_storage._thenAwaited ?? WireAwaitedStart()}
+    set {_uniqueStorage()._thenAwaited = newValue}
   }
   /// Returns true if `thenAwaited` has been explicitly set.
-  var hasThenAwaited: Bool {self._thenAwaited != nil}
+  var hasThenAwaited: Bool {_storage._thenAwaited != nil}
   /// Clears the value of `thenAwaited`. Subsequent reads from it will return its default value.
-  mutating func clearThenAwaited() {self._thenAwaited = nil}
+  mutating func clearThenAwaited() {_uniqueStorage()._thenAwaited = nil}
 
-  var action: WirePendingOperation.OneOf_Action? = nil
+  var action: OneOf_Action? {
+    get {return _storage._action}
+    set {_uniqueStorage()._action = newValue}
+  }
 
   var start: Bool {
     get {
-      if case .start(let v)? = action {return v}
+      if case .start(let v)? = _storage._action {return v}
       return false
     }
-    set {action = .start(newValue)}
+    set {_uniqueStorage()._action = .start(newValue)}
   }
 
   var stop: WirePendingStop {
     get {
-      if case .stop(let v)? = action {return v}
+      if case .stop(let v)? = _storage._action {return v}
       return WirePendingStop()
     }
-    set {action = .stop(newValue)}
+    set {_uniqueStorage()._action = .stop(newValue)}
   }
 
   var reboot: WireShutdownMode {
     get {
-      if case .reboot(let v)? = action {return v}
+      if case .reboot(let v)? = _storage._action {return v}
       return WireShutdownMode()
     }
-    set {action = .reboot(newValue)}
+    set {_uniqueStorage()._action = .reboot(newValue)}
   }
 
   var pause: Bool {
     get {
-      if case .pause(let v)? = action {return v}
+      if case .pause(let v)? = _storage._action {return v}
       return false
     }
-    set {action = .pause(newValue)}
+    set {_uniqueStorage()._action = .pause(newValue)}
   }
 
   var unpause: Bool {
     get {
-      if case .unpause(let v)? = action {return v}
+      if case .unpause(let v)? = _storage._action {return v}
       return false
     }
-    set {action = .unpause(newValue)}
+    set {_uniqueStorage()._action = .unpause(newValue)}
   }
 
   var suspend: WirePendingSuspend {
     get {
-      if case .suspend(let v)? = action {return v}
+      if case .suspend(let v)? = _storage._action {return v}
       return WirePendingSuspend()
     }
-    set {action = .suspend(newValue)}
+    set {_uniqueStorage()._action = .suspend(newValue)}
   }
 
   var migrate: WireMigration {
     get {
-      if case .migrate(let v)? = action {return v}
+      if case .migrate(let v)? = _storage._action {return v}
       return WireMigration()
     }
-    set {action = .migrate(newValue)}
+    set {_uniqueStorage()._action = .migrate(newValue)}
   }
 
   var resize: Bool {
     get {
-      if case .resize(let v)? = action {return v}
+      if case .resize(let v)? = _storage._action {return v}
       return false
     }
-    set {action = .resize(newValue)}
+    set {_uniqueStorage()._action = .resize(newValue)}
   }
 
   var changeDevice: WireChangeDevice {
     get {
-      if case .changeDevice(let v)? = action {return v}
+      if case .changeDevice(let v)? = _storage._action {return v}
       return WireChangeDevice()
     }
-    set {action = .changeDevice(newValue)}
+    set {_uniqueStorage()._action = .changeDevice(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -8033,8 +8055,7 @@ nonisolated struct WirePendingOperation: Sendable {
 
   init() {}
 
-  fileprivate var _task: UInt64? = nil
-  fileprivate var _thenAwaited: WireAwaitedStart? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireMachineSize: Sendable {
@@ -8051,144 +8072,132 @@ nonisolated struct WireMachineSize: Sendable {
   init() {}
 }
 
-nonisolated struct WireMachinePlacement: @unchecked Sendable {
+nonisolated struct WireMachinePlacement: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var server: UInt64 {
-    get {_storage._server}
-    set {_uniqueStorage()._server = newValue}
-  }
+  var server: UInt64 = 0
 
-  var epoch: UInt64 {
-    get {_storage._epoch}
-    set {_uniqueStorage()._epoch = newValue}
-  }
+  var epoch: UInt64 = 0
 
-  var session: UInt64 {
-    get {_storage._session}
-    set {_uniqueStorage()._session = newValue}
-  }
+  var session: UInt64 = 0
 
-  var isConfirmed: Bool {
-    get {_storage._isConfirmed}
-    set {_uniqueStorage()._isConfirmed = newValue}
-  }
+  var isConfirmed: Bool = false
 
   /// With the values up to `migration`, the domain has not started yet.
-  var domain: OneOf_Domain? {
-    get {return _storage._domain}
-    set {_uniqueStorage()._domain = newValue}
-  }
+  var domain: WireMachinePlacement.OneOf_Domain? = nil
 
   var boot: Bool {
     get {
-      if case .boot(let v)? = _storage._domain {return v}
+      if case .boot(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .boot(newValue)}
+    set {domain = .boot(newValue)}
   }
 
   var restart: Bool {
     get {
-      if case .restart(let v)? = _storage._domain {return v}
+      if case .restart(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .restart(newValue)}
+    set {domain = .restart(newValue)}
   }
 
   var savedState: WireSavedState {
     get {
-      if case .savedState(let v)? = _storage._domain {return v}
+      if case .savedState(let v)? = domain {return v}
       return WireSavedState()
     }
-    set {_uniqueStorage()._domain = .savedState(newValue)}
+    set {domain = .savedState(newValue)}
   }
 
   var migration: Bool {
     get {
-      if case .migration(let v)? = _storage._domain {return v}
+      if case .migration(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .migration(newValue)}
+    set {domain = .migration(newValue)}
   }
 
   var running: Bool {
     get {
-      if case .running(let v)? = _storage._domain {return v}
+      if case .running(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .running(newValue)}
+    set {domain = .running(newValue)}
   }
 
   var paused: Bool {
     get {
-      if case .paused(let v)? = _storage._domain {return v}
+      if case .paused(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .paused(newValue)}
+    set {domain = .paused(newValue)}
   }
 
   var halted: Bool {
     get {
-      if case .halted(let v)? = _storage._domain {return v}
+      if case .halted(let v)? = domain {return v}
       return false
     }
-    set {_uniqueStorage()._domain = .halted(newValue)}
+    set {domain = .halted(newValue)}
   }
 
   var ended: WireEnded {
     get {
-      if case .ended(let v)? = _storage._domain {return v}
+      if case .ended(let v)? = domain {return v}
       return WireEnded()
     }
-    set {_uniqueStorage()._domain = .ended(newValue)}
+    set {domain = .ended(newValue)}
   }
 
   var order: WirePendingOperation {
-    get {_storage._order ?? WirePendingOperation()}
-    set {_uniqueStorage()._order = newValue}
+    get {_order ?? WirePendingOperation()}
+    set {_order = newValue}
   }
   /// Returns true if `order` has been explicitly set.
-  var hasOrder: Bool {_storage._order != nil}
+  var hasOrder: Bool {self._order != nil}
   /// Clears the value of `order`. Subsequent reads from it will return its default value.
-  mutating func clearOrder() {_uniqueStorage()._order = nil}
+  mutating func clearOrder() {self._order = nil}
 
   var formerSize: WireMachineSize {
-    get {_storage._formerSize ?? WireMachineSize()}
-    set {_uniqueStorage()._formerSize = newValue}
+    get {_formerSize ?? WireMachineSize()}
+    set {_formerSize = newValue}
   }
   /// Returns true if `formerSize` has been explicitly set.
-  var hasFormerSize: Bool {_storage._formerSize != nil}
+  var hasFormerSize: Bool {self._formerSize != nil}
   /// Clears the value of `formerSize`. Subsequent reads from it will return its default value.
-  mutating func clearFormerSize() {_uniqueStorage()._formerSize = nil}
+  mutating func clearFormerSize() {self._formerSize = nil}
 
-  var protection: OneOf_Protection? {
-    get {return _storage._protection}
-    set {_uniqueStorage()._protection = newValue}
+  var rebootedDomain: UInt32 {
+    get {_rebootedDomain ?? 0}
+    set {_rebootedDomain = newValue}
   }
+  /// Returns true if `rebootedDomain` has been explicitly set.
+  var hasRebootedDomain: Bool {self._rebootedDomain != nil}
+  /// Clears the value of `rebootedDomain`. Subsequent reads from it will return its default value.
+  mutating func clearRebootedDomain() {self._rebootedDomain = nil}
+
+  var protection: WireMachinePlacement.OneOf_Protection? = nil
 
   var protectionWantedSince: UInt64 {
     get {
-      if case .protectionWantedSince(let v)? = _storage._protection {return v}
+      if case .protectionWantedSince(let v)? = protection {return v}
       return 0
     }
-    set {_uniqueStorage()._protection = .protectionWantedSince(newValue)}
+    set {protection = .protectionWantedSince(newValue)}
   }
 
   var isProtected: Bool {
     get {
-      if case .isProtected(let v)? = _storage._protection {return v}
+      if case .isProtected(let v)? = protection {return v}
       return false
     }
-    set {_uniqueStorage()._protection = .isProtected(newValue)}
+    set {protection = .isProtected(newValue)}
   }
 
-  var isFrozen: Bool {
-    get {_storage._isFrozen}
-    set {_uniqueStorage()._isFrozen = newValue}
-  }
+  var isFrozen: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8213,7 +8222,9 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _order: WirePendingOperation? = nil
+  fileprivate var _formerSize: WireMachineSize? = nil
+  fileprivate var _rebootedDomain: UInt32? = nil
 }
 
 nonisolated struct WireDeletedSavedState: Sendable {
@@ -8348,6 +8359,28 @@ nonisolated struct WireAwaitedStart: Sendable {
   var failures: [WireFailedStart] = []
 
   var isFailover: Bool = false
+
+  var isRestart: Bool = false
+
+  var doublings: UInt32 = 0
+
+  var isOverdue: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireGuestCrash: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var epoch: UInt64 = 0
+
+  var milliseconds: Int64 = 0
+
+  var repeats: UInt32 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8499,6 +8532,15 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   var hasBootedAtMilliseconds: Bool {_storage._bootedAtMilliseconds != nil}
   /// Clears the value of `bootedAtMilliseconds`. Subsequent reads from it will return its default value.
   mutating func clearBootedAtMilliseconds() {_uniqueStorage()._bootedAtMilliseconds = nil}
+
+  var lastCrash: WireGuestCrash {
+    get {_storage._lastCrash ?? WireGuestCrash()}
+    set {_uniqueStorage()._lastCrash = newValue}
+  }
+  /// Returns true if `lastCrash` has been explicitly set.
+  var hasLastCrash: Bool {_storage._lastCrash != nil}
+  /// Clears the value of `lastCrash`. Subsequent reads from it will return its default value.
+  mutating func clearLastCrash() {_uniqueStorage()._lastCrash = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9422,44 +9464,39 @@ nonisolated struct WireNewSnapshot: Sendable {
   fileprivate var _lifetimeSeconds: Int64? = nil
 }
 
-nonisolated struct WireRollBack: @unchecked Sendable {
+nonisolated struct WireRollBack: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var target: UInt64 {
-    get {_storage._target}
-    set {_uniqueStorage()._target = newValue}
-  }
+  var target: UInt64 = 0
 
   var present: WireNewSnapshot {
-    get {_storage._present ?? WireNewSnapshot()}
-    set {_uniqueStorage()._present = newValue}
+    get {_present ?? WireNewSnapshot()}
+    set {_present = newValue}
   }
   /// Returns true if `present` has been explicitly set.
-  var hasPresent: Bool {_storage._present != nil}
+  var hasPresent: Bool {self._present != nil}
   /// Clears the value of `present`. Subsequent reads from it will return its default value.
-  mutating func clearPresent() {_uniqueStorage()._present = nil}
+  mutating func clearPresent() {self._present = nil}
 
-  var volumes: [String] {
-    get {_storage._volumes}
-    set {_uniqueStorage()._volumes = newValue}
-  }
+  var volumes: [String] = []
 
   var change: WireChangeConfiguration {
-    get {_storage._change ?? WireChangeConfiguration()}
-    set {_uniqueStorage()._change = newValue}
+    get {_change ?? WireChangeConfiguration()}
+    set {_change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  var hasChange: Bool {_storage._change != nil}
+  var hasChange: Bool {self._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  mutating func clearChange() {_uniqueStorage()._change = nil}
+  mutating func clearChange() {self._change = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _present: WireNewSnapshot? = nil
+  fileprivate var _change: WireChangeConfiguration? = nil
 }
 
 nonisolated struct WireSnapshotRequest: Sendable {
@@ -11483,7 +11520,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Requirements"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}domain_type\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{3}disk_paths\0\u{3}new_image_mebibytes\0\u{3}maximum_mebibytes\0\u{3}maximum_virtual_cpus\0\u{3}on_poweroff\0\u{3}on_reboot\0\u{3}on_crash\0\u{3}disk_access\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}domain_type\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{3}disk_paths\0\u{3}new_image_mebibytes\0\u{3}maximum_mebibytes\0\u{3}maximum_virtual_cpus\0\u{3}on_poweroff\0\u{3}on_reboot\0\u{3}on_crash\0\u{3}disk_access\0\u{3}on_watchdog\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11503,6 +11540,7 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 10: try { try decoder.decodeSingularStringField(value: &self.onReboot) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.onCrash) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.diskAccess) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.onWatchdog) }()
       default: break
       }
     }
@@ -11545,6 +11583,9 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.diskAccess.isEmpty {
       try visitor.visitRepeatedStringField(value: self.diskAccess, fieldNumber: 12)
     }
+    if !self.onWatchdog.isEmpty {
+      try visitor.visitSingularStringField(value: self.onWatchdog, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11560,6 +11601,7 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.onPoweroff != rhs.onPoweroff {return false}
     if lhs.onReboot != rhs.onReboot {return false}
     if lhs.onCrash != rhs.onCrash {return false}
+    if lhs.onWatchdog != rhs.onWatchdog {return false}
     if lhs.diskAccess != rhs.diskAccess {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -13335,74 +13377,12 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
   static let protoMessageName: String = _protobuf_package + ".ChangeConfiguration"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}basis\0\u{1}configuration\0\u{1}requirements\0\u{3}keeps_domain\0\u{4}V\u{1}host_settings\0")
 
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.basis) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._requirements) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.keepsDomain) }()
-      case 90: try { try decoder.decodeSingularMessageField(value: &self._hostSettings) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.basis != 0 {
-      try visitor.visitSingularFixed64Field(value: self.basis, fieldNumber: 1)
-    }
-    if !self.configuration.isEmpty {
-      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 2)
-    }
-    try { if let v = self._requirements {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if self.keepsDomain != false {
-      try visitor.visitSingularBoolField(value: self.keepsDomain, fieldNumber: 4)
-    }
-    try { if let v = self._hostSettings {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
-    } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: WireChangeConfiguration, rhs: WireChangeConfiguration) -> Bool {
-    if lhs.basis != rhs.basis {return false}
-    if lhs.configuration != rhs.configuration {return false}
-    if lhs._requirements != rhs._requirements {return false}
-    if lhs.keepsDomain != rhs.keepsDomain {return false}
-    if lhs._hostSettings != rhs._hostSettings {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0")
-
   fileprivate class _StorageClass {
-    var _name: String? = nil
-    var _mebibytes: Int64? = nil
-    var _virtualCpus: Int64? = nil
-    var _preferredServers: WirePreferredServers? = nil
-    var _addedRules: [String] = []
-    var _removedRules: [String] = []
-    var _isForced: Bool = false
-    var _autostart: Bool? = nil
-    var _startOrder: Int64? = nil
-    var _startDelaySeconds: Int64? = nil
-    var _configuration: WireChangeConfiguration? = nil
-    var _protection: String? = nil
-    var _nextStart: WireChangeMachine.OneOf_NextStart?
+    var _basis: UInt64 = 0
+    var _configuration: String = String()
+    var _requirements: WireRequirements? = nil
+    var _keepsDomain: Bool = false
+    var _hostSettings: WireHostSettings? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -13413,19 +13393,11 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     private init() {}
 
     init(copying source: _StorageClass) {
-      _name = source._name
-      _mebibytes = source._mebibytes
-      _virtualCpus = source._virtualCpus
-      _preferredServers = source._preferredServers
-      _addedRules = source._addedRules
-      _removedRules = source._removedRules
-      _isForced = source._isForced
-      _autostart = source._autostart
-      _startOrder = source._startOrder
-      _startDelaySeconds = source._startDelaySeconds
+      _basis = source._basis
       _configuration = source._configuration
-      _protection = source._protection
-      _nextStart = source._nextStart
+      _requirements = source._requirements
+      _keepsDomain = source._keepsDomain
+      _hostSettings = source._hostSettings
     }
   }
 
@@ -13444,39 +13416,11 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._mebibytes) }()
-        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._virtualCpus) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._preferredServers) }()
-        case 45: try { try decoder.decodeRepeatedStringField(value: &_storage._addedRules) }()
-        case 46: try { try decoder.decodeRepeatedStringField(value: &_storage._removedRules) }()
-        case 47: try { try decoder.decodeSingularBoolField(value: &_storage._isForced) }()
-        case 48: try { try decoder.decodeSingularBoolField(value: &_storage._autostart) }()
-        case 49: try { try decoder.decodeSingularInt64Field(value: &_storage._startOrder) }()
-        case 50: try { try decoder.decodeSingularInt64Field(value: &_storage._startDelaySeconds) }()
-        case 60: try { try decoder.decodeSingularMessageField(value: &_storage._configuration) }()
-        case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
-        case 300: try {
-          var v: WireChangeConfiguration?
-          var hadOneofValue = false
-          if let current = _storage._nextStart {
-            hadOneofValue = true
-            if case .savedConfiguration(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._nextStart = .savedConfiguration(v)
-          }
-        }()
-        case 301: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._nextStart != nil {try decoder.handleConflictingOneOf()}
-            _storage._nextStart = .discardsSaved(v)
-          }
-        }()
+        case 1: try { try decoder.decodeSingularFixed64Field(value: &_storage._basis) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._configuration) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._requirements) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._keepsDomain) }()
+        case 90: try { try decoder.decodeSingularMessageField(value: &_storage._hostSettings) }()
         default: break
         }
       }
@@ -13489,79 +13433,161 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._name {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._mebibytes {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._virtualCpus {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._preferredServers {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if !_storage._addedRules.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._addedRules, fieldNumber: 45)
+      if _storage._basis != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._basis, fieldNumber: 1)
       }
-      if !_storage._removedRules.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._removedRules, fieldNumber: 46)
+      if !_storage._configuration.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._configuration, fieldNumber: 2)
       }
-      if _storage._isForced != false {
-        try visitor.visitSingularBoolField(value: _storage._isForced, fieldNumber: 47)
+      try { if let v = _storage._requirements {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._keepsDomain != false {
+        try visitor.visitSingularBoolField(value: _storage._keepsDomain, fieldNumber: 4)
       }
-      try { if let v = _storage._autostart {
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 48)
+      try { if let v = _storage._hostSettings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
       } }()
-      try { if let v = _storage._startOrder {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 49)
-      } }()
-      try { if let v = _storage._startDelaySeconds {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 50)
-      } }()
-      try { if let v = _storage._configuration {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
-      } }()
-      try { if let v = _storage._protection {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 100)
-      } }()
-      switch _storage._nextStart {
-      case .savedConfiguration?: try {
-        guard case .savedConfiguration(let v)? = _storage._nextStart else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireChangeConfiguration, rhs: WireChangeConfiguration) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._basis != rhs_storage._basis {return false}
+        if _storage._configuration != rhs_storage._configuration {return false}
+        if _storage._requirements != rhs_storage._requirements {return false}
+        if _storage._keepsDomain != rhs_storage._keepsDomain {return false}
+        if _storage._hostSettings != rhs_storage._hostSettings {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._mebibytes) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._virtualCpus) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._preferredServers) }()
+      case 45: try { try decoder.decodeRepeatedStringField(value: &self.addedRules) }()
+      case 46: try { try decoder.decodeRepeatedStringField(value: &self.removedRules) }()
+      case 47: try { try decoder.decodeSingularBoolField(value: &self.isForced) }()
+      case 48: try { try decoder.decodeSingularBoolField(value: &self._autostart) }()
+      case 49: try { try decoder.decodeSingularInt64Field(value: &self._startOrder) }()
+      case 50: try { try decoder.decodeSingularInt64Field(value: &self._startDelaySeconds) }()
+      case 60: try { try decoder.decodeSingularMessageField(value: &self._configuration) }()
+      case 100: try { try decoder.decodeSingularStringField(value: &self._protection) }()
+      case 300: try {
+        var v: WireChangeConfiguration?
+        var hadOneofValue = false
+        if let current = self.nextStart {
+          hadOneofValue = true
+          if case .savedConfiguration(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.nextStart = .savedConfiguration(v)
+        }
       }()
-      case .discardsSaved?: try {
-        guard case .discardsSaved(let v)? = _storage._nextStart else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 301)
+      case 301: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.nextStart != nil {try decoder.handleConflictingOneOf()}
+          self.nextStart = .discardsSaved(v)
+        }
       }()
-      case nil: break
+      default: break
       }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._mebibytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._virtualCpus {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._preferredServers {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.addedRules.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.addedRules, fieldNumber: 45)
+    }
+    if !self.removedRules.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removedRules, fieldNumber: 46)
+    }
+    if self.isForced != false {
+      try visitor.visitSingularBoolField(value: self.isForced, fieldNumber: 47)
+    }
+    try { if let v = self._autostart {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 48)
+    } }()
+    try { if let v = self._startOrder {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 49)
+    } }()
+    try { if let v = self._startDelaySeconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 50)
+    } }()
+    try { if let v = self._configuration {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
+    } }()
+    try { if let v = self._protection {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 100)
+    } }()
+    switch self.nextStart {
+    case .savedConfiguration?: try {
+      guard case .savedConfiguration(let v)? = self.nextStart else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+    }()
+    case .discardsSaved?: try {
+      guard case .discardsSaved(let v)? = self.nextStart else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 301)
+    }()
+    case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireChangeMachine, rhs: WireChangeMachine) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._mebibytes != rhs_storage._mebibytes {return false}
-        if _storage._virtualCpus != rhs_storage._virtualCpus {return false}
-        if _storage._preferredServers != rhs_storage._preferredServers {return false}
-        if _storage._addedRules != rhs_storage._addedRules {return false}
-        if _storage._removedRules != rhs_storage._removedRules {return false}
-        if _storage._isForced != rhs_storage._isForced {return false}
-        if _storage._autostart != rhs_storage._autostart {return false}
-        if _storage._startOrder != rhs_storage._startOrder {return false}
-        if _storage._startDelaySeconds != rhs_storage._startDelaySeconds {return false}
-        if _storage._configuration != rhs_storage._configuration {return false}
-        if _storage._protection != rhs_storage._protection {return false}
-        if _storage._nextStart != rhs_storage._nextStart {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._name != rhs._name {return false}
+    if lhs._mebibytes != rhs._mebibytes {return false}
+    if lhs._virtualCpus != rhs._virtualCpus {return false}
+    if lhs._preferredServers != rhs._preferredServers {return false}
+    if lhs.addedRules != rhs.addedRules {return false}
+    if lhs.removedRules != rhs.removedRules {return false}
+    if lhs.isForced != rhs.isForced {return false}
+    if lhs._autostart != rhs._autostart {return false}
+    if lhs._startOrder != rhs._startOrder {return false}
+    if lhs._startDelaySeconds != rhs._startDelaySeconds {return false}
+    if lhs._configuration != rhs._configuration {return false}
+    if lhs._protection != rhs._protection {return false}
+    if lhs.nextStart != rhs.nextStart {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -13862,7 +13888,7 @@ nonisolated extension WireStopped: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Observed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0\u{3}rebooted_domain\0\u{3}start_overdue\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13979,6 +14005,22 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
           self.observation = .deviceChanged(v)
         }
       }()
+      case 21: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.observation != nil {try decoder.handleConflictingOneOf()}
+          self.observation = .rebootedDomain(v)
+        }
+      }()
+      case 22: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.observation != nil {try decoder.handleConflictingOneOf()}
+          self.observation = .startOverdue(v)
+        }
+      }()
       default: break
       }
     }
@@ -14041,6 +14083,14 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
     case .deviceChanged?: try {
       guard case .deviceChanged(let v)? = self.observation else { preconditionFailure() }
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
+    }()
+    case .rebootedDomain?: try {
+      guard case .rebootedDomain(let v)? = self.observation else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 21)
+    }()
+    case .startOverdue?: try {
+      guard case .startOverdue(let v)? = self.observation else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 22)
     }()
     case nil: break
     }
@@ -17456,74 +17506,36 @@ nonisolated extension WireRestoreReplace: SwiftProtobuf.Message, SwiftProtobuf._
   static let protoMessageName: String = _protobuf_package + ".RestoreReplace"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}change\0\u{3}keeps_disks\0")
 
-  fileprivate class _StorageClass {
-    var _change: WireChangeConfiguration? = nil
-    var _keepsDisks: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _change = source._change
-      _keepsDisks = source._keepsDisks
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
-        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._keepsDisks) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.keepsDisks) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._change {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if _storage._keepsDisks != false {
-        try visitor.visitSingularBoolField(value: _storage._keepsDisks, fieldNumber: 2)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.keepsDisks != false {
+      try visitor.visitSingularBoolField(value: self.keepsDisks, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireRestoreReplace, rhs: WireRestoreReplace) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._change != rhs_storage._change {return false}
-        if _storage._keepsDisks != rhs_storage._keepsDisks {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._change != rhs._change {return false}
+    if lhs.keepsDisks != rhs.keepsDisks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19028,81 +19040,41 @@ nonisolated extension WireTemplateChange: SwiftProtobuf.Message, SwiftProtobuf._
   static let protoMessageName: String = _protobuf_package + ".TemplateChange"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}configuration\0")
 
-  fileprivate class _StorageClass {
-    var _name: String = String()
-    var _description_p: String = String()
-    var _configuration: WireChangeConfiguration? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _description_p = source._description_p
-      _configuration = source._configuration
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._configuration) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.description_p) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._configuration) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
-      }
-      if !_storage._description_p.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 2)
-      }
-      try { if let v = _storage._configuration {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
+    if !self.description_p.isEmpty {
+      try visitor.visitSingularStringField(value: self.description_p, fieldNumber: 2)
+    }
+    try { if let v = self._configuration {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireTemplateChange, rhs: WireTemplateChange) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._description_p != rhs_storage._description_p {return false}
-        if _storage._configuration != rhs_storage._configuration {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.name != rhs.name {return false}
+    if lhs.description_p != rhs.description_p {return false}
+    if lhs._configuration != rhs._configuration {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25068,178 +25040,220 @@ nonisolated extension WirePendingOperation: SwiftProtobuf.Message, SwiftProtobuf
   static let protoMessageName: String = _protobuf_package + ".PendingOperation"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{3}is_waiting\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}migrate\0\u{1}resize\0\u{3}change_device\0\u{4}r\u{1}then_awaited\0")
 
+  fileprivate class _StorageClass {
+    var _task: UInt64? = nil
+    var _isWaiting: Bool = false
+    var _thenAwaited: WireAwaitedStart? = nil
+    var _action: WirePendingOperation.OneOf_Action?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _task = source._task
+      _isWaiting = source._isWaiting
+      _thenAwaited = source._thenAwaited
+      _action = source._action
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self._task) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.isWaiting) }()
-      case 3: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.action != nil {try decoder.handleConflictingOneOf()}
-          self.action = .start(v)
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._isWaiting) }()
+        case 3: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._action != nil {try decoder.handleConflictingOneOf()}
+            _storage._action = .start(v)
+          }
+        }()
+        case 4: try {
+          var v: WirePendingStop?
+          var hadOneofValue = false
+          if let current = _storage._action {
+            hadOneofValue = true
+            if case .stop(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._action = .stop(v)
+          }
+        }()
+        case 5: try {
+          var v: WireShutdownMode?
+          var hadOneofValue = false
+          if let current = _storage._action {
+            hadOneofValue = true
+            if case .reboot(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._action = .reboot(v)
+          }
+        }()
+        case 6: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._action != nil {try decoder.handleConflictingOneOf()}
+            _storage._action = .pause(v)
+          }
+        }()
+        case 7: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._action != nil {try decoder.handleConflictingOneOf()}
+            _storage._action = .unpause(v)
+          }
+        }()
+        case 8: try {
+          var v: WirePendingSuspend?
+          var hadOneofValue = false
+          if let current = _storage._action {
+            hadOneofValue = true
+            if case .suspend(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._action = .suspend(v)
+          }
+        }()
+        case 9: try {
+          var v: WireMigration?
+          var hadOneofValue = false
+          if let current = _storage._action {
+            hadOneofValue = true
+            if case .migrate(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._action = .migrate(v)
+          }
+        }()
+        case 10: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._action != nil {try decoder.handleConflictingOneOf()}
+            _storage._action = .resize(v)
+          }
+        }()
+        case 11: try {
+          var v: WireChangeDevice?
+          var hadOneofValue = false
+          if let current = _storage._action {
+            hadOneofValue = true
+            if case .changeDevice(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._action = .changeDevice(v)
+          }
+        }()
+        case 125: try { try decoder.decodeSingularMessageField(value: &_storage._thenAwaited) }()
+        default: break
         }
-      }()
-      case 4: try {
-        var v: WirePendingStop?
-        var hadOneofValue = false
-        if let current = self.action {
-          hadOneofValue = true
-          if case .stop(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.action = .stop(v)
-        }
-      }()
-      case 5: try {
-        var v: WireShutdownMode?
-        var hadOneofValue = false
-        if let current = self.action {
-          hadOneofValue = true
-          if case .reboot(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.action = .reboot(v)
-        }
-      }()
-      case 6: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.action != nil {try decoder.handleConflictingOneOf()}
-          self.action = .pause(v)
-        }
-      }()
-      case 7: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.action != nil {try decoder.handleConflictingOneOf()}
-          self.action = .unpause(v)
-        }
-      }()
-      case 8: try {
-        var v: WirePendingSuspend?
-        var hadOneofValue = false
-        if let current = self.action {
-          hadOneofValue = true
-          if case .suspend(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.action = .suspend(v)
-        }
-      }()
-      case 9: try {
-        var v: WireMigration?
-        var hadOneofValue = false
-        if let current = self.action {
-          hadOneofValue = true
-          if case .migrate(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.action = .migrate(v)
-        }
-      }()
-      case 10: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.action != nil {try decoder.handleConflictingOneOf()}
-          self.action = .resize(v)
-        }
-      }()
-      case 11: try {
-        var v: WireChangeDevice?
-        var hadOneofValue = false
-        if let current = self.action {
-          hadOneofValue = true
-          if case .changeDevice(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.action = .changeDevice(v)
-        }
-      }()
-      case 125: try { try decoder.decodeSingularMessageField(value: &self._thenAwaited) }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._task {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
-    } }()
-    if self.isWaiting != false {
-      try visitor.visitSingularBoolField(value: self.isWaiting, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._task {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
+      } }()
+      if _storage._isWaiting != false {
+        try visitor.visitSingularBoolField(value: _storage._isWaiting, fieldNumber: 2)
+      }
+      switch _storage._action {
+      case .start?: try {
+        guard case .start(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+      }()
+      case .stop?: try {
+        guard case .stop(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .reboot?: try {
+        guard case .reboot(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .pause?: try {
+        guard case .pause(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+      }()
+      case .unpause?: try {
+        guard case .unpause(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+      }()
+      case .suspend?: try {
+        guard case .suspend(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .migrate?: try {
+        guard case .migrate(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      case .resize?: try {
+        guard case .resize(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
+      }()
+      case .changeDevice?: try {
+        guard case .changeDevice(let v)? = _storage._action else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case nil: break
+      }
+      try { if let v = _storage._thenAwaited {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 125)
+      } }()
     }
-    switch self.action {
-    case .start?: try {
-      guard case .start(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
-    }()
-    case .stop?: try {
-      guard case .stop(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .reboot?: try {
-      guard case .reboot(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .pause?: try {
-      guard case .pause(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
-    }()
-    case .unpause?: try {
-      guard case .unpause(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
-    }()
-    case .suspend?: try {
-      guard case .suspend(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    case .migrate?: try {
-      guard case .migrate(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    }()
-    case .resize?: try {
-      guard case .resize(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
-    }()
-    case .changeDevice?: try {
-      guard case .changeDevice(let v)? = self.action else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case nil: break
-    }
-    try { if let v = self._thenAwaited {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 125)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePendingOperation, rhs: WirePendingOperation) -> Bool {
-    if lhs._task != rhs._task {return false}
-    if lhs.isWaiting != rhs.isWaiting {return false}
-    if lhs._thenAwaited != rhs._thenAwaited {return false}
-    if lhs.action != rhs.action {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._task != rhs_storage._task {return false}
+        if _storage._isWaiting != rhs_storage._isWaiting {return false}
+        if _storage._thenAwaited != rhs_storage._thenAwaited {return false}
+        if _storage._action != rhs_storage._action {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25282,253 +25296,206 @@ nonisolated extension WireMachineSize: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePlacement"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{4}V\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0")
-
-  fileprivate class _StorageClass {
-    var _server: UInt64 = 0
-    var _epoch: UInt64 = 0
-    var _session: UInt64 = 0
-    var _isConfirmed: Bool = false
-    var _domain: WireMachinePlacement.OneOf_Domain?
-    var _order: WirePendingOperation? = nil
-    var _formerSize: WireMachineSize? = nil
-    var _protection: WireMachinePlacement.OneOf_Protection?
-    var _isFrozen: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _server = source._server
-      _epoch = source._epoch
-      _session = source._session
-      _isConfirmed = source._isConfirmed
-      _domain = source._domain
-      _order = source._order
-      _formerSize = source._formerSize
-      _protection = source._protection
-      _isFrozen = source._isFrozen
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{3}rebooted_domain\0\u{4}U\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._server) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
-        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._session) }()
-        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isConfirmed) }()
-        case 5: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .boot(v)
-          }
-        }()
-        case 6: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .restart(v)
-          }
-        }()
-        case 7: try {
-          var v: WireSavedState?
-          var hadOneofValue = false
-          if let current = _storage._domain {
-            hadOneofValue = true
-            if case .savedState(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._domain = .savedState(v)
-          }
-        }()
-        case 8: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .migration(v)
-          }
-        }()
-        case 9: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .running(v)
-          }
-        }()
-        case 10: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .paused(v)
-          }
-        }()
-        case 11: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
-            _storage._domain = .halted(v)
-          }
-        }()
-        case 12: try {
-          var v: WireEnded?
-          var hadOneofValue = false
-          if let current = _storage._domain {
-            hadOneofValue = true
-            if case .ended(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._domain = .ended(v)
-          }
-        }()
-        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._order) }()
-        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._formerSize) }()
-        case 100: try {
-          var v: UInt64?
-          try decoder.decodeSingularUInt64Field(value: &v)
-          if let v = v {
-            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
-            _storage._protection = .protectionWantedSince(v)
-          }
-        }()
-        case 101: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
-            _storage._protection = .isProtected(v)
-          }
-        }()
-        case 102: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
-        default: break
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isConfirmed) }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .boot(v)
         }
+      }()
+      case 6: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .restart(v)
+        }
+      }()
+      case 7: try {
+        var v: WireSavedState?
+        var hadOneofValue = false
+        if let current = self.domain {
+          hadOneofValue = true
+          if case .savedState(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.domain = .savedState(v)
+        }
+      }()
+      case 8: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .migration(v)
+        }
+      }()
+      case 9: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .running(v)
+        }
+      }()
+      case 10: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .paused(v)
+        }
+      }()
+      case 11: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.domain != nil {try decoder.handleConflictingOneOf()}
+          self.domain = .halted(v)
+        }
+      }()
+      case 12: try {
+        var v: WireEnded?
+        var hadOneofValue = false
+        if let current = self.domain {
+          hadOneofValue = true
+          if case .ended(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.domain = .ended(v)
+        }
+      }()
+      case 13: try { try decoder.decodeSingularMessageField(value: &self._order) }()
+      case 14: try { try decoder.decodeSingularMessageField(value: &self._formerSize) }()
+      case 15: try { try decoder.decodeSingularUInt32Field(value: &self._rebootedDomain) }()
+      case 100: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.protection != nil {try decoder.handleConflictingOneOf()}
+          self.protection = .protectionWantedSince(v)
+        }
+      }()
+      case 101: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.protection != nil {try decoder.handleConflictingOneOf()}
+          self.protection = .isProtected(v)
+        }
+      }()
+      case 102: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._server != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._server, fieldNumber: 1)
-      }
-      if _storage._epoch != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 2)
-      }
-      if _storage._session != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._session, fieldNumber: 3)
-      }
-      if _storage._isConfirmed != false {
-        try visitor.visitSingularBoolField(value: _storage._isConfirmed, fieldNumber: 4)
-      }
-      switch _storage._domain {
-      case .boot?: try {
-        guard case .boot(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-      }()
-      case .restart?: try {
-        guard case .restart(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
-      }()
-      case .savedState?: try {
-        guard case .savedState(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-      }()
-      case .migration?: try {
-        guard case .migration(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
-      }()
-      case .running?: try {
-        guard case .running(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
-      }()
-      case .paused?: try {
-        guard case .paused(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
-      }()
-      case .halted?: try {
-        guard case .halted(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
-      }()
-      case .ended?: try {
-        guard case .ended(let v)? = _storage._domain else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-      }()
-      case nil: break
-      }
-      try { if let v = _storage._order {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-      } }()
-      try { if let v = _storage._formerSize {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-      } }()
-      switch _storage._protection {
-      case .protectionWantedSince?: try {
-        guard case .protectionWantedSince(let v)? = _storage._protection else { preconditionFailure() }
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
-      }()
-      case .isProtected?: try {
-        guard case .isProtected(let v)? = _storage._protection else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 101)
-      }()
-      case nil: break
-      }
-      if _storage._isFrozen != false {
-        try visitor.visitSingularBoolField(value: _storage._isFrozen, fieldNumber: 102)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 3)
+    }
+    if self.isConfirmed != false {
+      try visitor.visitSingularBoolField(value: self.isConfirmed, fieldNumber: 4)
+    }
+    switch self.domain {
+    case .boot?: try {
+      guard case .boot(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .restart?: try {
+      guard case .restart(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    }()
+    case .savedState?: try {
+      guard case .savedState(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .migration?: try {
+      guard case .migration(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+    }()
+    case .running?: try {
+      guard case .running(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
+    }()
+    case .paused?: try {
+      guard case .paused(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
+    }()
+    case .halted?: try {
+      guard case .halted(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
+    }()
+    case .ended?: try {
+      guard case .ended(let v)? = self.domain else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    }()
+    case nil: break
+    }
+    try { if let v = self._order {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    } }()
+    try { if let v = self._formerSize {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    } }()
+    try { if let v = self._rebootedDomain {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 15)
+    } }()
+    switch self.protection {
+    case .protectionWantedSince?: try {
+      guard case .protectionWantedSince(let v)? = self.protection else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
+    }()
+    case .isProtected?: try {
+      guard case .isProtected(let v)? = self.protection else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 101)
+    }()
+    case nil: break
+    }
+    if self.isFrozen != false {
+      try visitor.visitSingularBoolField(value: self.isFrozen, fieldNumber: 102)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireMachinePlacement, rhs: WireMachinePlacement) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._server != rhs_storage._server {return false}
-        if _storage._epoch != rhs_storage._epoch {return false}
-        if _storage._session != rhs_storage._session {return false}
-        if _storage._isConfirmed != rhs_storage._isConfirmed {return false}
-        if _storage._domain != rhs_storage._domain {return false}
-        if _storage._order != rhs_storage._order {return false}
-        if _storage._formerSize != rhs_storage._formerSize {return false}
-        if _storage._protection != rhs_storage._protection {return false}
-        if _storage._isFrozen != rhs_storage._isFrozen {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.server != rhs.server {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs.isConfirmed != rhs.isConfirmed {return false}
+    if lhs.domain != rhs.domain {return false}
+    if lhs._order != rhs._order {return false}
+    if lhs._formerSize != rhs._formerSize {return false}
+    if lhs._rebootedDomain != rhs._rebootedDomain {return false}
+    if lhs.protection != rhs.protection {return false}
+    if lhs.isFrozen != rhs.isFrozen {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25757,7 +25724,7 @@ nonisolated extension WireFailedStart: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AwaitedStart"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}shared_roots\0\u{1}failures\0\u{4}b\u{1}is_failover\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}shared_roots\0\u{1}failures\0\u{4}b\u{1}is_failover\0\u{3}is_restart\0\u{1}doublings\0\u{3}is_overdue\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -25768,6 +25735,9 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.sharedRoots) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
       case 100: try { try decoder.decodeSingularBoolField(value: &self.isFailover) }()
+      case 101: try { try decoder.decodeSingularBoolField(value: &self.isRestart) }()
+      case 102: try { try decoder.decodeSingularUInt32Field(value: &self.doublings) }()
+      case 103: try { try decoder.decodeSingularBoolField(value: &self.isOverdue) }()
       default: break
       }
     }
@@ -25783,6 +25753,15 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isFailover != false {
       try visitor.visitSingularBoolField(value: self.isFailover, fieldNumber: 100)
     }
+    if self.isRestart != false {
+      try visitor.visitSingularBoolField(value: self.isRestart, fieldNumber: 101)
+    }
+    if self.doublings != 0 {
+      try visitor.visitSingularUInt32Field(value: self.doublings, fieldNumber: 102)
+    }
+    if self.isOverdue != false {
+      try visitor.visitSingularBoolField(value: self.isOverdue, fieldNumber: 103)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -25790,6 +25769,49 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.sharedRoots != rhs.sharedRoots {return false}
     if lhs.failures != rhs.failures {return false}
     if lhs.isFailover != rhs.isFailover {return false}
+    if lhs.isRestart != rhs.isRestart {return false}
+    if lhs.doublings != rhs.doublings {return false}
+    if lhs.isOverdue != rhs.isOverdue {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGuestCrash: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".GuestCrash"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}milliseconds\0\u{1}repeats\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.milliseconds) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.repeats) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if self.milliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.milliseconds, fieldNumber: 2)
+    }
+    if self.repeats != 0 {
+      try visitor.visitSingularUInt32Field(value: self.repeats, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGuestCrash, rhs: WireGuestCrash) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.milliseconds != rhs.milliseconds {return false}
+    if lhs.repeats != rhs.repeats {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25797,7 +25819,7 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0\u{3}last_crash\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -25820,6 +25842,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _portsChangedAt: UInt64 = 0
     var _nextStart: WireNextStart? = nil
     var _bootedAtMilliseconds: Int64? = nil
+    var _lastCrash: WireGuestCrash? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25850,6 +25873,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _portsChangedAt = source._portsChangedAt
       _nextStart = source._nextStart
       _bootedAtMilliseconds = source._bootedAtMilliseconds
+      _lastCrash = source._lastCrash
     }
   }
 
@@ -25888,6 +25912,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 281: try { try decoder.decodeSingularUInt64Field(value: &_storage._portsChangedAt) }()
         case 300: try { try decoder.decodeSingularMessageField(value: &_storage._nextStart) }()
         case 301: try { try decoder.decodeSingularInt64Field(value: &_storage._bootedAtMilliseconds) }()
+        case 302: try { try decoder.decodeSingularMessageField(value: &_storage._lastCrash) }()
         default: break
         }
       }
@@ -25960,6 +25985,9 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._bootedAtMilliseconds {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 301)
       } }()
+      try { if let v = _storage._lastCrash {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 302)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -25989,6 +26017,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._portsChangedAt != rhs_storage._portsChangedAt {return false}
         if _storage._nextStart != rhs_storage._nextStart {return false}
         if _storage._bootedAtMilliseconds != rhs_storage._bootedAtMilliseconds {return false}
+        if _storage._lastCrash != rhs_storage._lastCrash {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -27473,88 +27502,46 @@ nonisolated extension WireRollBack: SwiftProtobuf.Message, SwiftProtobuf._Messag
   static let protoMessageName: String = _protobuf_package + ".RollBack"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}present\0\u{1}volumes\0\u{1}change\0")
 
-  fileprivate class _StorageClass {
-    var _target: UInt64 = 0
-    var _present: WireNewSnapshot? = nil
-    var _volumes: [String] = []
-    var _change: WireChangeConfiguration? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _target = source._target
-      _present = source._present
-      _volumes = source._volumes
-      _change = source._change
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._target) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._present) }()
-        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._volumes) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._present) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.volumes) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._target != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._target, fieldNumber: 1)
-      }
-      try { if let v = _storage._present {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      if !_storage._volumes.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._volumes, fieldNumber: 3)
-      }
-      try { if let v = _storage._change {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 1)
     }
+    try { if let v = self._present {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.volumes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.volumes, fieldNumber: 3)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireRollBack, rhs: WireRollBack) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._target != rhs_storage._target {return false}
-        if _storage._present != rhs_storage._present {return false}
-        if _storage._volumes != rhs_storage._volumes {return false}
-        if _storage._change != rhs_storage._change {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.target != rhs.target {return false}
+    if lhs._present != rhs._present {return false}
+    if lhs.volumes != rhs.volumes {return false}
+    if lhs._change != rhs._change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

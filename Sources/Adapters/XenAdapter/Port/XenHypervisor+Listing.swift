@@ -128,7 +128,8 @@ extension DomainState {
         case 1, 5: self = .ended(.reboot)
         // The guest is suspended for a save or a migration. It can be resumed.
         case 2: self = .paused
-        // The guest crashed, its watchdog ended it, or the reason is unknown.
+        case 4: self = .ended(.watchdog)
+        // The guest crashed, or the reason is unknown.
         default: self = .ended(.crash)
         }
     }

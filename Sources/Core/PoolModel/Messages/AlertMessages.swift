@@ -7,6 +7,7 @@ extension Message {
     package static let alertAgentStopped = Message(code: "alert-agent-stopped")
     package static let alertAuthorityEnds = Message(code: "alert-authority-ends")
     package static let alertDeliveryFails = Message(code: "alert-delivery-fails")
+    package static let alertGuestsCrashed = Message(code: "alert-guests-crashed")
     package static let alertIsOver = Message(code: "alert-is-over")
     package static let alertLeaseOnOtherStorage = Message(code: "alert-lease-on-other-storage")
     package static let alertLeaseWithoutMaster = Message(code: "alert-lease-without-master")

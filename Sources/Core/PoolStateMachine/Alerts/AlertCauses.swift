@@ -36,7 +36,7 @@ package struct AlertCauses {
         let servers = state.activeServers.compactMap(finding)
         let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd), secrets]
         let backups = state.backupFindings(at: time) + [Self.failedRestoreTests(in: state)].compactMap(\.self)
-        let protection = leases + [freezes, endedProtection].compactMap(\.self)
+        let protection = leases + crashes + [freezes, endedProtection].compactMap(\.self)
         return servers + protection + repositories + deliveries + backups + others.compactMap(\.self)
     }
 
@@ -158,16 +158,36 @@ package struct AlertCauses {
 
     private var machinesDown: AlertFinding? {
         let stuck = state.machines.values.filter { machine in
-            guard let awaited = machine.awaitedStart, machine.placement == nil, awaited.isFailover || state.wouldProtect(machine),
-                machine.awaitedOrder != AwaitedStart.orderOfNew
+            guard let awaited = machine.awaitedStart, machine.lastServer != nil,
+                awaited.isFailover || awaited.isRestart || state.wouldProtect(machine)
             else { return false }
-            return awaited.isGivenUp || state.outlook(ofStarting: machine) == .impossible
+            // The next attempt must not interrupt the hold time.
+            if awaited.isOverdue || !awaited.failures.isEmpty { return true }
+            return machine.placement == nil && state.outlook(ofStarting: machine) == .impossible
         }.sorted { $0.name < $1.name }
         guard let first = stuck.first else { return nil }
         let message = Message.alertMachinesDown(
             count: stuck.count, vms: stuck.prefix(Self.mostNames).map(\.name), rest: max(0, stuck.count - Self.mostNames),
-            reason: state.blockedReason(toStarting: first))
+            reason: reason(ofStuck: first))
         return AlertFinding("machines", .critical, message, extent: stuck.count, hold: .seconds(20))
+    }
+
+    private func reason(ofStuck machine: VirtualMachine) -> Message {
+        if let reason = state.blockedReason(toStarting: machine) { return reason }
+        guard let awaited = machine.awaitedStart, !awaited.isOverdue, let failure = awaited.failures.last else { return machine.cause }
+        return .startWillBeRetried(server: state.servers[failure.server]?.name.text ?? "\(failure.server)", cause: failure.cause)
+    }
+
+    /// A restart can be over before anybody has looked at the state, so the alert outlasts it.
+    private var crashes: [AlertFinding] {
+        func isDown(_ machine: VirtualMachine) -> Bool { machine.status == .error && machine.lastCrash?.epoch == machine.epoch }
+        let crashed = state.machines.values.filter { $0.lastCrash?.isRecent(at: time) == true || isDown($0) }.sorted { $0.name < $1.name }
+        guard let first = crashed.first else { return [] }
+        let message = Message.alertGuestsCrashed(
+            count: crashed.count, vms: crashed.prefix(Self.mostNames).map(\.name), rest: max(0, crashed.count - Self.mostNames),
+            vm: first.name)
+        let isCritical = crashed.contains { isDown($0) || $0.lastCrash?.repeats != 0 }
+        return [AlertFinding("crashes", isCritical ? .critical : .warning, message, extent: crashed.count, hold: .zero)]
     }
 
     /// A pool that lacks a server has used its reserve. The alert of that server, or the operator's maintenance, explains this already.

@@ -16,21 +16,28 @@ extension MachineTable {
         if placement.isBooting, observation == .running || observation == .paused, format >= NextStart.format {
             machine.bootedAt = context.time
         }
-        commit(step(of: machine, after: observation, servers), &context)
+        machine.noteCrash(in: observation, at: context.time)
+        commit(step(of: machine, after: observation, on: server, at: context.time, servers), &context)
         return .none
     }
 
-    private func step(of machine: VirtualMachine, after observation: MachineObservation, _ table: ServerTable) -> MachineStep {
+    private func step(
+        of machine: VirtualMachine, after observation: MachineObservation, on server: Server, at time: PoolTime, _ table: ServerTable
+    ) -> MachineStep {
         let servers = table.directory
         return switch observation {
         case .running: machine.reported(isPaused: false, servers)
         case .paused: machine.reported(isPaused: true, servers)
         case .suspended: machine.suspended(servers)
         case .stopped(let reason, let cause):
-            machine.stopped(reason, cause: cause.bounded, sighting: table.sightings(of: machine.id).first?.message, servers)
+            machine.stopped(
+                reason, cause: cause.bounded, sighting: table.sightings(of: machine.id).first?.message,
+                sharedRoots: Self.sharedRoots(of: machine, server.facts), servers)
         case .ended(let reason, let isTooSoon): machine.ended(reason, isTooSoon: isTooSoon, servers)
         case .dumped(.made(let path)): machine.dumped(.made(path: PoolLimits.bounded(path)), servers)
         case .dumped(.failed(let cause)): machine.dumped(.failed(cause: cause.bounded), servers)
+        case .rebooted(let domain): machine.rebooted(as: domain, at: time, servers)
+        case .startOverdue: machine.startOverdue(servers)
         case .resized: machine.resized(servers)
         case .deviceChanged(let task): machine.deviceChanged(task, servers)
         case .failed(let task, let cause): machine.failed(task, cause: cause.bounded, servers)

@@ -89,8 +89,12 @@ package struct MachineTable: Sendable {
     /// The machines that are migrating to each server, in no order.
     var targets: [ServerID: Set<VirtualMachineID>] { byTarget }
     var withSavedState: [VirtualMachineID] { withSavedStates.sorted() }
-    /// The number of automatic starts that are under way on a server.
-    func automaticStarts(on server: ServerID) -> Int { starting[server]?.count ?? 0 }
+    /// The automatic starts that are under way on a server: those within their time limit, by number, and whether there are others.
+    package func automaticStarts(on server: ServerID) -> (timely: [VirtualMachineID], hasOverdue: Bool) {
+        let all = starting[server] ?? []
+        let timely = all.filter { machines[$0]?.machine.awaitedStart?.isOverdue == false }.sorted()
+        return (timely, timely.count < all.count)
+    }
     /// The machines, running or not, whose access to a disk with this path excludes `disk`, by number.
     package func conflicting(with disk: MachineDisk) -> [VirtualMachineID] { disks.machines(excluding: disk) }
     package func withAddress(_ address: UInt64) -> [VirtualMachineID] { (byAddress[address] ?? []).sorted() }

@@ -61,7 +61,7 @@ enum NextStartKeeper {
         } else {
             guard case .off = machine.phase else { return }
         }
-        guard machine.awaitedStart == nil || machine.placement == nil && !machine.waitsForStart, machine.deviceChange == nil,
+        guard machine.awaitedStart == nil, machine.deviceChange == nil,
             state.snapshots.work(of: machine.id) == nil
         else { return }
         do throws(Refused) {

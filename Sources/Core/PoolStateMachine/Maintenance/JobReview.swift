@@ -97,9 +97,6 @@ struct JobReview {
         guard job.running.isEmpty, job.planned.isEmpty else { return wait(for: job.planned.map(\.machine), job) }
         // The next server may have the partner of a machine that was shut down.
         let starting = job.toStop.compactMap { state.machines[$0] }.filter { $0.awaitedStart != nil }
-        if let machine = starting.first(where: { $0.awaitedStart?.isGivenUp == true }) {
-            return .fail(.notStartedAgain(vm: machine.name, cause: machine.cause))
-        }
         return starting.first.map { .wait(.notStartedAgain(vm: $0.name), limit: Self.busyLimit) } ?? .endStage
     }
 

@@ -32,7 +32,6 @@ extension MachinePlacer {
     /// - Parameter sight: the text has only names that this sight includes.
     func blockedReason(toStarting machine: VirtualMachine, seenBy visibility: Visibility = .everything) -> Message? {
         guard let awaited = machine.awaitedStart, machine.placement == nil else { return nil }
-        guard !awaited.isGivenUp else { return machine.cause }
         if let defect = defect(ofDisksOf: machine) { return defect }
         if let obstacle = obstacleAfterRecovery { return obstacle }
         let (decision, outlook) = decideAutomatically(machine, [:])
@@ -54,6 +53,7 @@ extension MachinePlacer {
             let server = state.directory[failure.server].name
             return .startWillBeRetried(server: server, cause: failure.cause)
         }
+        if awaited.isRestart { return .restartsAfterPause }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else {
             return .startsInAMoment
         }
@@ -128,21 +128,30 @@ extension MachinePlacer {
 
     // MARK: Starting
 
+    /// The pauses up to here last about half a minute together.
+    private static let doublingsOfLongFault = 5
+
     /// Chooses the best server that is not starting too many machines. A server where the start has failed comes last.
     func decideAutomatically(
         _ machine: VirtualMachine, _ planned: [ServerID: Int]
     ) -> (decision: PlacementDecision, outlook: StartOutlook) {
         let found = decidePlacement(for: machine)
-        let able = found.verdicts.filter { if case .score = $0.finding { true } else { false } }
+        var able = found.verdicts.filter { if case .score = $0.finding { true } else { false } }
+        // A start that hangs cannot be taken back. So a server with one gets a machine only after the others have failed for a while.
+        let prompt = able.filter { !state.machines.automaticStarts(on: $0.server).hasOverdue }
+        let hasFailedLong = machine.awaitedStart.map { !$0.failures.isEmpty && $0.doublings >= Self.doublingsOfLongFault } ?? false
+        if !prompt.isEmpty, !hasFailedLong { able = prompt }
         var failed = machine.awaitedStart?.failures.map(\.server) ?? []
         // A fenced server can be back at once, and may have the same fault again.
-        if machine.awaitedStart?.isFailover == true, let fenced = machine.lastServer { failed.append(fenced) }
+        if machine.awaitedStart?.isFailover == true, failed.isEmpty, let fenced = machine.lastServer { failed = [fenced] }
         let untried = able.filter { !failed.contains($0.server) }
-        let candidates = untried.isEmpty ? able : untried
+        // The servers take turns, because the fault may last on the best one.
+        let candidates = untried.isEmpty ? failed.compactMap { server in able.first { $0.server == server } } : untried
         guard let best = candidates.first else { return (found, .impossible) }
         // The machine rather waits for a moment than breaks another soft rule.
         let isFree = { (verdict: PlacementVerdict) in
-            state.machines.automaticStarts(on: verdict.server) + (planned[verdict.server] ?? 0) < PoolLimits.automaticStartsOfServer
+            state.machines.automaticStarts(on: verdict.server).timely.count + (planned[verdict.server] ?? 0)
+                < PoolLimits.automaticStartsOfServer
                 && verdict.brokenRules.count == best.brokenRules.count
         }
         guard let free = candidates.first(where: isFree) else { return (found, .busy) }

@@ -36,8 +36,8 @@ extension DomainConfiguration {
     /// counts. The caller must still read the result, because a new value may not fit the others.
     ///
     /// - Throws: a refusal if the result would differ in anything but the edited keys.
-    package func setting(_ edits: [ValueEdit]) throws(DomainConfigurationError) -> String {
-        edits.isEmpty ? text : try AssignmentEditor(self).applying(edits)
+    package func setting(_ edits: [ValueEdit], removing keys: Set<String> = []) throws(DomainConfigurationError) -> String {
+        edits.isEmpty && keys.isEmpty ? text : try AssignmentEditor(self).applying(edits, removing: keys)
     }
 
     /// Returns the text with other settings. The assignments of all keys that keep their values stay, and so do the comments between them.

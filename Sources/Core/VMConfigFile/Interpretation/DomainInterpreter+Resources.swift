@@ -54,32 +54,20 @@ extension DomainInterpreter {
                     remedy: "Write one of these: " + DomainAction.allCases.map(\.rawValue).joined(separator: ", ") + ".")
             }
             actions[event: event] = action
-            if let deed = Self.deed(insteadOf: action), [.poweroff, .reboot, .crash].contains(event) {
+            if let deed = Self.deed(insteadOf: action), event != .softReset {
                 warnings.add(
                     "The pool does not support \(event.key) = \(DisplayText.quoted(given.value)). \(deed).", at: given.position)
             }
-            warn(of: event, given.value, at: given.position, actions)
+            if event == .softReset, action != actions.action(on: .reboot) {
+                warnings.add(
+                    """
+                    The pool does not support \(event.key) = \(DisplayText.quoted(given.value)). \
+                    If the guest requests a soft reset, the pool follows `on_reboot` instead.
+                    """,
+                    at: given.position)
+            }
         }
         return actions
-    }
-
-    /// Warns if the pool ignores the action of an event. An agent knows only three ways in which a guest ends. It treats each of xl's two
-    /// further events as one of these three, whatever the event's own key says.
-    private mutating func warn(of event: DomainEvent, _ value: String, at position: SourcePosition, _ actions: DomainActions) {
-        let counted: DomainEvent
-        switch event {
-        case .poweroff, .reboot, .crash: return
-        case .watchdog: counted = .crash
-        case .softReset: counted = .reboot
-        }
-        guard actions[event: event] != actions.action(on: counted) else { return }
-        let condition = event == .watchdog ? "If the watchdog fires" : "If the guest requests a soft reset"
-        warnings.add(
-            """
-            The pool does not support \(event.key) = \(DisplayText.quoted(value)). \
-            \(condition), the pool follows `\(counted.key)` instead.
-            """,
-            at: position)
     }
 
     /// Returns the agent's substitute for an action that it cannot carry out. Nil if it can.

@@ -225,6 +225,7 @@ package struct RequirementsDocument: APIObject {
     package var onPowerOff: String
     package var onReboot: String
     package var onCrash: String
+    package var onWatchdog: String?
 
     package static let schema = SchemaNotes(
         "Requirements", "The resources that a virtual machine needs.",
@@ -239,7 +240,8 @@ package struct RequirementsDocument: APIObject {
             Field("maximumVirtualCPUs", "The limit up to which the virtual CPUs can grow while the machine runs."),
             Field("onPowerOff", .onPowerOff, "The action when the guest powers itself off."),
             Field("onReboot", .endAction, "The action when the guest reboots itself."),
-            Field("onCrash", .endAction, "The action when the guest crashes."),
+            Field("onCrash", .crashAction, "The action when the guest crashes. `auto` restarts it only if it is protected."),
+            Field("onWatchdog", .endAction, "The action when the watchdog of the guest fires. Absent if `onCrash` decides."),
         ])
 
     package init(

@@ -170,7 +170,7 @@ package struct ChangeMachineRequest: APIObject {
             Field(
                 "bootOrder", .bootOrder,
                 "The letters of the boot devices in order: `c` disk, `d` CD, `n` network. Only while the machine is off."),
-            Field("onCrash", .endAction, "The action after a crash."),
+            Field("onCrash", .crashAction, "The action after a crash. `auto` restarts the guest only if it is protected."),
             Field("display", "Whether the machine has a display that VNC viewers can open. Only while it is off."),
             Field("firmware", .firmware, "The firmware of an hvm machine. Only while it is off."),
             Field(

@@ -23,6 +23,10 @@ enum AlertWords {
         end. => Replace the authority[: `ovm pool authority rotate`].
         """,
         .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
+        .alertGuestsCrashed: """
+        {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}{rest? and {rest} more}. => Read the last \
+        output of {vm}[: `ovm vm console {vm} --log`].{@vm-console {vm}}
+        """,
         .alertIsOver: "Alert {alert} ({kind}) is over.",
         .alertLeaseOnOtherStorage: """
         The master does not find the beats of {servers}{rest? and {rest} more} in {path}. A server has mounted a copy of that storage. \

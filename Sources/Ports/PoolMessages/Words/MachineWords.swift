@@ -20,9 +20,11 @@ enum MachineWords {
             "Two interfaces have the MAC address {address}. => Remove `mac=` from the interface. The pool then gives it a free address.",
         .agentRestarted: "The agent of server {server} was restarted. The virtual machine kept running.",
         .assumedToRun: "Server {server} does not respond, so the pool assumes that the machine still runs there. {remedy}",
+        .automaticStartHangs: """
+        The automatic start on server {server} takes too long. The pool can choose another server only after this start has ended. => \
+        Check Xen and the storage on {server}.
+        """,
         .automaticStartWillRepeat: "{cause} The pool will automatically try to start the machine again.",
-        .automaticStartsFailed: "The automatic start failed {count} times. {errors:sentences}",
-        .automaticStartsFailedAlike: "The automatic start failed {count} times (on {servers}), always with this error: \"{cause}\"",
         .becauseDomainRemains: "its domain still exists on server {server} after an error",
         .becauseOfErrorWithDomain: "it {status:predicate}. Its domain still exists on server {server}",
         .becauseOfStatus: "it {status:predicate}",
@@ -109,7 +111,6 @@ enum MachineWords {
         You need the role `manager` for a start order below {order} or a start delay, because they hold back the machines of others. => \
         Use `--start-order {order}` or higher without a delay, or ask someone with that role.
         """,
-        .errorOnServer: "Error on {server}: \"{cause}\"",
         .guestAskedForReboot: "The guest asked for a reboot.",
         .guestCrashed: "The guest crashed.",
         .guestHasStopped: "The guest has stopped.",
@@ -128,6 +129,7 @@ enum MachineWords {
         .guestRuns: "The guest runs on server {server}.",
         .guestStoppedOnServer: "Somebody has shut the guest down with `ovm agent stop-guests` on its server.",
         .guestVanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why.",
+        .guestWatchdogFired: "The guest hung, and its watchdog has stopped it.",
         .guestWokeUp: "The guest woke up unexpectedly after its memory was saved.",
         .hiddenRule: "a placement rule",
         .hypervisorSilent: "After {seconds} s, the hypervisor still has not answered {operation:request}.",
@@ -207,6 +209,7 @@ enum MachineWords {
         .processorsSet: "Its number of virtual CPUs was set to {virtualCPUs} (before: {former}).",
         .rateTooHigh: "The `rate` of a network interface is too high. => Lower it in the configuration, under `vif`.",
         .rebootInterruptedMigration: "A reboot of the guest interrupted the migration.",
+        .rebootedWithoutMaster: "The guest rebooted itself while server {server} had no master.",
         .removedFromRules: "It was removed from {rules:and}.",
         .resizeNotApplied:
             "The hypervisor did not apply the change. The virtual machine currently has {memory} of memory and {virtualCPUs} virtual CPUs.",
@@ -220,6 +223,7 @@ enum MachineWords {
         """,
         .restartRepeated: "{cause} Server {server} is trying again.",
         .restarting: "{cause} Server {server} is restarting the virtual machine{byPowerOff? because of `on_poweroff` in the vm.cfg}.",
+        .restartsAfterPause: "The pool will start the virtual machine again after a pause. The pause grows with each crash.",
         .resumeThenStop: "=> Resume it[ (`ovm vm resume {vm}`)], stop it, then try again.{@vm-resume {vm}}",
         .resumeToRunAgain: "=> To run the machine again, use [`ovm vm resume {vm}`|“Resume”].{@vm-resume {vm}}",
         .runElsewhere: "=> Run the virtual machine on another server.",

@@ -53,7 +53,7 @@ enum MaintenanceWords {
         """,
         .notBackFromReboot: "Server {server} has not come back from its reboot. => Look at the server's console.{@server-show {server}}",
         .notStartedAgain: """
-        Virtual machine {vm} was shut down for the reboot, and does not run again yet.{cause? {cause}} => Look at its status[: `ovm vm \
+        Virtual machine {vm} was shut down for the reboot, and does not run again yet. => Look at its status[: `ovm vm \
         show {vm}`].{@vm-show {vm}}
         """,
         .poolHasTask: """

@@ -43,7 +43,7 @@ package enum MachineText {
         list.add("uuid", machine.uuid)
         list.add("status", status: status(of: machine))
         list.add("cause", machine.wholeCause)
-        if machine.blockedReason != machine.cause { list.add("not started yet", machine.wholeBlockedReason) }
+        list.add("not started yet", machine.wholeBlockedReason)
         if machine.locked {
             list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
         }
@@ -83,6 +83,7 @@ package enum MachineText {
         list.add("disks", devices?.disks ?? needs.diskPaths)
         if needs.newImageMiB > 0 { list.add("disks to create", QuantityText.memory(mebibytes: needs.newImageMiB)) }
         list.add("when it ends", "power-off: \(needs.onPowerOff), reboot: \(needs.onReboot), crash: \(needs.onCrash)")
+        list.add("on watchdog", needs.onWatchdog)
         list.add("automatic start", automaticStart(of: machine))
         list.add("protection", machine.protection.map(ProtectionText.line))
         list.add("tags", tags.map(lines) ?? [String(machine.tagCount)])
@@ -233,8 +234,7 @@ package enum MachineText {
         if !servers.isEmpty {
             words.append("an unmanaged copy runs on \(servers.joined(separator: " and "))")
         } else if machine.blockedReason != nil {
-            // With the status Error, the pool has given up.
-            words.append(machine.status == "PoweredOff" ? "waiting to start" : "automatic start failed")
+            words.append("waiting to start")
         }
         if machine.locked { words.append("locked") }
         return words.joined(separator: ", ")

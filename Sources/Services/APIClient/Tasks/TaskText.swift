@@ -55,7 +55,7 @@ package enum TaskText {
     /// The causes that begin with the status of their task.
     private static let causesWithOutcome: [String: [Message]] = [
         PoolTaskState.failed.rawValue: [
-            .startHasFailed, .startFailedWithoutCause, .startWasInterrupted, .automaticStartsFailed, .automaticStartsFailedAlike,
+            .startHasFailed, .startFailedWithoutCause, .startWasInterrupted,
             .operationFailed, .migrationEnded, .migrationEndedInPlace, .earlierStepFailed,
         ],
         PoolTaskState.cancelled.rawValue: [

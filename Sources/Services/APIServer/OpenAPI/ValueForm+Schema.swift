@@ -153,6 +153,7 @@ extension ValueForm {
         case .machineIntent: words(of: MachineIntent.self, example: .running)
         case .machineOperation: words(of: MachineOperation.self, example: .stop)
         case .onPowerOff: words(of: MachineEndAction.self, example: .destroy)
+        case .crashAction: text(words: MachineEndActions.crashWords, example: "restart")
         case .endAction: words(of: MachineEndAction.self, example: .restart)
         case .placementRefusal: words(of: PlacementRefusalType.self, example: .notEnoughMemory)
         case .ruleKind: words(of: RuleKind.self, example: .antiAffinity)

@@ -5,7 +5,7 @@ import ArgumentParser
 struct ConfiguredArguments: ParsableArguments {
     /// The actions after a crash (xl.cfg(5), `on_crash`).
     enum CrashAction: String, ExpressibleByArgument, CaseIterable, Sendable {
-        case destroy, restart, preserve
+        case auto, destroy, restart, preserve
         case coredumpDestroy = "coredump-destroy"
         case coredumpRestart = "coredump-restart"
     }
@@ -15,7 +15,7 @@ struct ConfiguredArguments: ParsableArguments {
             "The boot order: c is disk, d is CD, n is network. For example, `--boot dc` tries the CD first, then the disk.",
             valueName: "letters"))
     var boot: String?
-    @Option(help: "What to do if the guest crashes.")
+    @Option(help: "What to do if the guest crashes. `auto` restarts it only if it is protected.")
     var onCrash: CrashAction?
     @Option(
         help: ArgumentHelp("The limit up to which you can later raise --memory without a restart.", valueName: "size"),

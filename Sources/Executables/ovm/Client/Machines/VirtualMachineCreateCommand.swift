@@ -217,6 +217,8 @@ struct NewMachine {
     private static let pause = Duration.milliseconds(200)
     /// A start usually begins within this time, and its obstacles before that are of no interest.
     private static let timeout = Duration.seconds(2)
+    /// The command ends after so many failed starts, because the pool retries for ever. Each start has the next epoch.
+    private static let attempts: UInt64 = 5
 
     /// Waits for the disks, and for the start, and prints the virtual machine.
     func show(_ client: PoolClient, _ console: Console) async throws {
@@ -240,8 +242,10 @@ struct NewMachine {
         let machine = try await started(client)
         let screen = hasCD && machine.status == "Running" ? " `ovm vm vnc \(name)` shows its screen." : ""
         result.machine = machine
-        try console.confirm(result, MachineText.sentence(of: machine) + screen + (machine.status == "Error" ? "" : arrival))
-        guard machine.status != "Error" else { throw ExitCode(1) }
+        let hasFailed = machine.status == "Error" || machine.blockedReason != nil
+        let reason = machine.wholeBlockedReason.map { " " + TextTable.printable($0) } ?? ""
+        try console.confirm(result, MachineText.sentence(of: machine) + screen + (hasFailed ? reason : arrival))
+        guard !hasFailed else { throw ExitCode(1) }
     }
 
     /// Without this warning, the operator finds out only at the first start that the machine fits on no server, or exceeds a quota.
@@ -271,7 +275,7 @@ struct NewMachine {
                 if let task = machine.task {
                     _ = try await client.follow(task)
                 } else {
-                    guard let blockedReason = machine.wholeBlockedReason, machine.status != "Error" else { return machine }
+                    guard let blockedReason = machine.wholeBlockedReason, machine.epoch < Self.attempts else { return machine }
                     if blockedReason != shown, ContinuousClock.now - begin > Self.timeout {
                         if shown == nil {
                             Console.note(

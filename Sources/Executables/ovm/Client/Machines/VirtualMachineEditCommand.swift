@@ -10,7 +10,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         commandName: "edit", abstract: "Edit the vm.cfg of a virtual machine.",
         discussion: """
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
-            changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description. With \
+            changes. While the virtual machine runs, you can change only on_crash, on_watchdog, on_reboot, on_poweroff \
+            and the description. With \
             --at-next-start, you can change everything except its type, its disks and its interfaces.
 
             The pool may refuse your edits, for example if somebody else changed the vm.cfg while you were editing. \
