@@ -52,8 +52,12 @@ package struct SlotDevice: Sendable {
         let area = try open(place, of: beat.owner.pool, O_RDWR | O_CREAT)
         if try area.pool() != beat.owner.pool { try claim(area, at: place, for: beat.owner.pool) }
         let former = try area.read(2 * SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))
-        // An intent that somebody has erased must not look like the order block before it. A beat is no order, and no two are equal.
-        if Self.isZero(former.dropFirst(SlotLayout.blockSize)) { try area.write(beat.block, at: SlotLayout.offset(ofOrder: slot)) }
+        // An erasure or a repeated write must not bring back the order block that the holder notes. So the holder replaces zeros and
+        // outdated orders by its beat, which is no order.
+        let block = former.dropFirst(SlotLayout.blockSize)
+        if SlotOrder(block: block).map({ $0.isIntent || $0.session < beat.session }) ?? Self.isZero(block) {
+            try area.write(beat.block, at: SlotLayout.offset(ofOrder: slot))
+        }
         try area.write(signer.block(of: beat, slot: slot), at: SlotLayout.offset(ofSlot: slot))
         return try findings(after: beat, slot: slot, former: SlotContent(block: former.prefix(SlotLayout.blockSize)), in: area)
     }

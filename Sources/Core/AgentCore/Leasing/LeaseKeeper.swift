@@ -73,9 +73,9 @@ struct LeaseKeeper: Sendable {
         let leader = raftStatus?.leader
         guard let request = asker.takeRequest(for: leader.map { [$0] } ?? []), let leader else { return }
         send(.request(request), to: leader, as: own, at: now, &effects)
-        guard leader == own, request.lastBeat > 0 else { return }
-        // The next master must know the beats of this one, which may have a copy of the slots.
-        for voter in voters where voter != own { effects.append(.send(.lease(.request(request)), to: voter)) }
+        guard request.lastBeat > 0 else { return }
+        // The next master must know the beats too, because this server may have a copy of the slots.
+        for voter in voters where voter != own && voter != leader { effects.append(.send(.lease(.request(request)), to: voter)) }
     }
 
     private mutating func send(
@@ -169,7 +169,9 @@ struct LeaseKeeper: Sendable {
             else { return nil }
             let isBeating = slots.lastBeat(in: slot).map { pass.now - $0 < LeaseTiming.interval * 3 } ?? false
             guard server.death != nil || server.lease.fence != nil || server.lease.order != nil && isBeating else { return nil }
-            let order = SlotOrder(owner: pass.identity.slotOwner(server.id), session: server.session, isDeclaredDead: server.death != nil)
+            // A server that `ovm pool recover` has left out still has the former generation.
+            let owner = server.mustJoinAgain ? beat.owner : pass.identity.slotOwner(server.id)
+            let order = SlotOrder(owner: owner, session: server.session, isDeclaredDead: server.death != nil)
             return PlacedOrder(slot: slot, order: order)
         }
     }
