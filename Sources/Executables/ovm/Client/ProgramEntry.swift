@@ -9,6 +9,7 @@ extension AsyncParsableCommand {
 
     /// Parses the arguments, runs the command, and ends the process with the command's exit status.
     static func runAsProgram() async {
+        if let script = CompletionScript.text(of: self, for: Array(CommandLine.arguments.dropFirst())) { return print(script) }
         do {
             var command = try await asyncParseAsRoot(nil)
             if var asynchronous = command as? any AsyncParsableCommand {
@@ -52,5 +53,27 @@ extension AsyncParsableCommand {
             path.append(word)
         }
         return nil
+    }
+}
+
+/// The scripts for the completion in shells. The parser would make a script twice, once only to find the exit status.
+private enum CompletionScript {
+    /// Nil unless the arguments ask for the script of a named shell.
+    static func text(of command: any ParsableCommand.Type, for arguments: [String]) -> String? {
+        guard arguments.count == 2, arguments[0] == "--generate-completion-script", let shell = CompletionShell(rawValue: arguments[1])
+        else { return nil }
+        let script = command.completionScript(for: shell)
+        guard shell == .fish else { return script }
+        return script.split(separator: "\n", omittingEmptySubsequences: false).map(addingQuickCondition).joined(separator: "\n")
+    }
+
+    /// fish tests the conditions of all 2,000 options at each Tab, and each one parses the whole line. That takes seconds. So a first
+    /// condition looks only for the last word of the option's command.
+    private static func addingQuickCondition(to line: Substring) -> String {
+        let start = "complete -c 'ovm' "
+        guard line.hasPrefix(start + "-n "), let words = line.split(separator: "\"").dropFirst().first,
+            let word = words.split(separator: " ").dropFirst().last
+        else { return String(line) }
+        return "\(start)-n 'contains -- \(word) (commandline -opc)' \(line.dropFirst(start.count))"
     }
 }
