@@ -34,6 +34,9 @@ class Commands:
             if self.is_stopped:
                 return 1
             shell = ["nice", "-n", str(niceness), "bash", "-eu", "-o", "pipefail", "-c", command]
+            # The threads of Swift set their niceness back to 0 if they have the right to.
+            if niceness and os.geteuid() == 0:
+                shell = ["setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", *shell]
             process = subprocess.Popen(shell, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, process_group=0)
         self._running.add(process)
         try:
