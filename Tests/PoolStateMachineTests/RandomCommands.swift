@@ -178,7 +178,7 @@ struct RandomCommands {
         case .shuttingDown where machine.placement == nil: return savedStateRemoved(in: state)
         case .suspending:
             words = machine.savedStatePhase == .writing ? [.suspended] : [.stopped(.requested, cause: .foreign("It is suspended."))]
-        case .shuttingDown, .unknown: words = [.stopped(.requested, cause: .foreign("It was stopped."))]
+        case .shuttingDown, .frozen, .unknown: words = [.stopped(.requested, cause: .foreign("It was stopped."))]
         case .resuming:
             words = [
                 .running, .running, .stopped(.startFailed, cause: .foreign("It failed.")),

@@ -1,6 +1,6 @@
 /* Leases and fencing (see HAZARDS.md): one machine, the server that runs it, and the others, who may start it again.
  *
- *     make test-all SUITES=model     checks each line of verdicts.txt; it needs 1.1 GiB
+ *     make test-all SUITES=model     checks each line of verdicts.txt; it needs 2 GiB
  *
  * The ticks stand for these constants of `LeaseTiming`. FencingModelTests fails if the code has others: check the model again then.
  *     interval 1000 ms, slowestTimerCall 500 ms, latestReset 2500 ms, settling 1500 ms, drift 500 millionths
