@@ -78,7 +78,7 @@ package: deps pages ## Build ovm, ovm-witness and ovm-client for Debian 12 and 1
 simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS=30)
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)
 
-chaos: ## Kill, stop and cut off real agents and holders, then judge the history (DURATION=600 SEED=7 SERVERS=3 PROFILE=fast)
+chaos: ## Kill, stop and cut off real agents and holders, then judge the history (DURATION=1800 SEED=7 SERVERS=3 PROFILE=fast)
 chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
 

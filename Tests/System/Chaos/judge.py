@@ -5,7 +5,10 @@ usage: judge.py HISTORY
 
 Each line of the history is a JSON object with `event` and `at` (CLOCK_MONOTONIC in nanoseconds). README.md lists the events.
 """
-import collections, json, sys
+import collections, itertools, json, sys
+
+import truth
+from world import TICK, World
 
 Run = collections.namedtuple("Run", "machine server start end")
 FOREVER = float("inf")
@@ -49,36 +52,6 @@ def lost_writes(history):
                 yield "lost-write", read["at"], f"The pool acknowledged {key}={value}, but a later read found {read['values'].get(key)}."
 
 
-def needless_harm(history):
-    """A fault names the servers that may freeze their domains, and those that may lose them. That holds until the pool has recovered."""
-    may_end, may_freeze, guests = set(), set(), set()
-    for event in history:
-        kind, server = event.get("kind"), event.get("server")
-        domain = (server, event.get("boot"), event.get("domain"))
-        if event["event"] == "fault":
-            may_end |= set(event["mayEnd"])
-            may_freeze |= set(event["mayFreeze"]) | may_end
-        elif event["event"] == "recovered":
-            may_end, may_freeze = set(), set()
-        elif kind == "started":
-            guests.add(domain)
-        elif kind == "sent":
-            # The guest goes on elsewhere, or starts here again.
-            guests.discard(domain)
-        elif kind == "stopped" and domain in guests and server not in may_end:
-            yield "needless-end", event["at"], f"{server} destroyed the domain of {event['name']} without need."
-        elif kind == "booted" and server not in may_end and any(guest[0] == server for guest in guests):
-            yield "needless-reset", event["at"], f"{server} rebooted with its domains without need."
-        elif kind == "reset" and server not in may_end:
-            yield "needless-reset", event["at"], f"The watchdog reset {server} without need."
-        elif kind == "barred" and server not in may_freeze and any(guest[:2] == domain[:2] for guest in guests):
-            yield "needless-freeze", event["at"], f"{server} froze its domains without need."
-        if kind == "stopped":
-            guests.discard(domain)
-        elif kind == "booted":
-            guests = {guest for guest in guests if guest[0] != server}
-
-
 def failures(history):
     for event in history:
         if event["event"] == "crash":
@@ -101,17 +74,49 @@ def at_the_end(history):
         yield "incomplete", end["at"], "No write was read back."
 
 
-def judge(history):
-    """Returns the broken promises, each with a code, a time and a sentence."""
+def judge(history, checked=None):
+    """Returns the broken promises, each with a code, a time and a sentence. The counter `checked` gets the checks of each row."""
     history = sorted(history, key=lambda event: event["at"])
-    return [finding for check in (overlaps, lost_writes, needless_harm, failures, at_the_end) for finding in check(history)]
+    checked = collections.Counter() if checked is None else checked
+    findings = [finding for check in (overlaps, lost_writes, failures, at_the_end) for finding in check(history)]
+    if begin := next((event for event in history if event["event"] == "begin"), None):
+        world = World(history)
+        findings += [(code, tick * TICK, sentence) for rule in truth.RULES for code, tick, sentence in rule(world, checked)]
+        if begin["isFull"]:
+            findings += [("unchecked", history[-1]["at"], f"The row `{row}` was never checked.") for row in truth.ROWS if not checked[row]]
+    return sorted(findings, key=lambda finding: finding[1])
+
+
+def pairs(history):
+    """Counts the turns in which two conditions were present together."""
+    present = set()
+    reached = set()
+    turn = 0
+    for event in history:
+        if event["event"] == "begin":
+            servers = len(event["servers"])
+        elif event["event"] == "fault":
+            turn += 1
+        elif event["event"] == "broken":
+            present.add((event["server"], event["condition"]))
+            counts = collections.Counter(condition for _, condition in present)
+            names = sorted(name + " of all" * (count == servers) for name, count in counts.items())
+        elif event["event"] == "repaired":
+            reached |= {(turn, pair) for pair in itertools.combinations(names, 2)}
+            present.remove((event["server"], event["condition"]))
+    return collections.Counter(pair for _, pair in reached)
 
 
 def report(history):
     """Prints the verdict, and returns the exit status."""
-    findings, start = judge(history), min((event["at"] for event in history), default=0)
-    for code, at, sentence in findings[:50]:
-        print(f"{(at - start) / 1e9:7.1f} s  {code}: {sentence}")
+    checked = collections.Counter()
+    findings = judge(history, checked)
+    turns = [event for event in history if event["event"] in ("begin", "fault")] or [{"at": 0}]
+    print("Rows that were checked:", *(f"{checked[row]:7}  {row}" for row in truth.ROWS), sep="\n")
+    print("Pairs that were reached:", *(f"{count:7}  {' + '.join(pair)}" for pair, count in sorted(pairs(history).items())), sep="\n")
+    for code, at, sentence in findings[:100]:
+        name = next((turn.get("name") for turn in reversed(turns) if turn["at"] <= at), None) or "the setup"
+        print(f"{(at - turns[0]['at']) / 1e9:7.1f} s  {code} in {name}: {sentence}")
     count = collections.Counter(event.get("kind") or event.get("outcome") or event["event"] for event in history)
     print(f"{count['fault']} faults, {count['acknowledged']} acknowledged writes, {len(runs(history))} running intervals, "
           f"{count['barred']} freezes, {count['reset']} resets: " + (f"{len(findings)} FINDINGS" if findings else "all promises were kept"))

@@ -1,26 +1,13 @@
-"""Real agents and holders on simulated hosts. Each server has a network namespace and a small disk of its own.
+"""Real agents and holders on simulated hosts. Each server has a network, mounts and a small disk of its own.
 
 This module takes the place of the hardware and of systemd. All times are CLOCK_MONOTONIC in nanoseconds, as in the hosts' journals.
 """
-import collections, http.client, json, os, shutil, signal, ssl, subprocess, sys, tempfile, threading, time
+import collections, contextlib, http.client, json, os, shutil, signal, socket, ssl, subprocess, sys, tempfile, threading, time
 
 NAMES = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot", "golf"]
 # The length of a lease, and the time after which a silent server is fenced, in seconds.
 PROFILES = {"fast": (3, 7), "normal": (10, 14)}
 PEER_PORT, API_PORT = 8899, 4443
-# Each sync takes 400 ms longer while the file in SLOW_DISK exists.
-SLOW_DISK = r"""
-#define _GNU_SOURCE
-#include <stdlib.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-static int slowly(long call, int file) {
-    if (access(getenv("SLOW_DISK"), F_OK) == 0) usleep(400000);
-    return syscall(call, file);
-}
-int fsync(int file) { return slowly(SYS_fsync, file); }
-int fdatasync(int file) { return slowly(SYS_fdatasync, file); }
-"""
 
 now = time.monotonic_ns
 
@@ -69,6 +56,8 @@ class Server:
         # The logs and the journal are outside the small disk, which may be full.
         self.data, self.records = f"{site.folder}/{self.name}", f"{site.folder}/{self.name}.records"
         self.processes, self.held, self.boots, self.lock = {}, set(), 0, threading.RLock()
+        self.enter = ["nsenter", f"--net=/run/netns/{self.name}"]
+        self.is_cut = False
         os.mkdir(self.data)
         os.mkdir(self.records)
         run("mount", "-t", "tmpfs", "-o", "size=64m,mode=700", "disk", self.data)
@@ -77,10 +66,14 @@ class Server:
         run("ip", "link", "set", "dev", f"to-{self.name}", "master", "switch", "up")
         for words in (f"address add {self.address}/24 dev eth0", "link set dev eth0 up", "link set dev lo up"):
             run("ip", "-n", self.name, *words.split())
-        self.inside("nft", "add table inet cut; add chain inet cut input { type filter hook input priority 0; }")
+        for chain in ("input", "ports"):
+            self.inside("nft", f"add table inet cut; add chain inet cut {chain} {{ type filter hook input priority 0; }}")
 
     def inside(self, *command, text=None):
-        return run("nsenter", f"--net=/run/netns/{self.name}", *command, text=text)
+        return run(*self.enter, *command, text=text)
+
+    def others(self):
+        return [other for other in self.site.servers if other is not self]
 
     def set_up(self, *verb, text=None):
         self.inside(self.site.program, "pool", *verb, "--server-name", self.name, "--address", f"{self.address}:{PEER_PORT}", "--query",
@@ -91,7 +84,20 @@ class Server:
         # On a real server, this folder is in /run.
         os.makedirs(f"{self.data}/holder", exist_ok=True)
         run("mount", "-t", "tmpfs", "-o", "mode=700", "run", f"{self.data}/holder")
+        # This process keeps the server's own mounts, also while the power is off.
+        self.mounts = subprocess.Popen(["unshare", "--mount", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.mounts.stdout.readline()
+        self.enter.append(f"--mount=/proc/{self.mounts.pid}/ns/mnt")
         self.power_on()
+
+    def control(self, **action):
+        """Acts on the host without the agent (`SimulatedHostControl`)."""
+        with socket.socket(socket.AF_UNIX) as host:
+            host.settimeout(10)
+            host.connect(f"{self.data}/simulated.sock")
+            host.sendall(json.dumps({"id": 1, "call": {"control": {"_0": action}}}).encode() + b"\n")
+            if refusal := json.loads(host.makefile().readline())["reply"]["controlled"].get("refusal"):
+                raise Failure(refusal)
 
     def journal(self):
         with open(f"{self.records}/journal.jsonl") as file:
@@ -113,9 +119,12 @@ class Server:
             if self.is_running(kind) or (kind != "host" and not self.is_running("host")):
                 return
             variables = {"SWIFT_BACKTRACE": "enable=no", "LD_PRELOAD": self.site.library, "SLOW_DISK": f"{self.records}/slow"}
+            # Xen does not wait for the storage.
+            if kind != "host":
+                variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang"}
             with open(f"{self.records}/{kind}.log", "a") as log:
                 self.processes[kind] = subprocess.Popen(
-                    ["nsenter", f"--net=/run/netns/{self.name}", self.site.program, *self.VERBS[kind], "--data", self.data],
+                    [*self.enter, self.site.program, *self.VERBS[kind], "--data", self.data],
                     stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | variables, start_new_session=True)
 
     def send(self, number, *kinds):
@@ -170,11 +179,12 @@ class Server:
     def accept_all(self):
         self.inside("nft", "flush chain inet cut input")
 
-    def set_storage_cut(self, is_cut):
-        self.set_file(f"{self.data}/storage-cut", is_cut)
-
-    def set_disk_slow(self, is_slow):
-        self.set_file(f"{self.records}/slow", is_slow)
+    def set_network_cut(self, is_cut):
+        """Cuts this server off from all others. Clients still reach it."""
+        self.is_cut = is_cut
+        for server in self.site.servers:
+            rules = [f"add rule inet cut ports ip saddr {other.address} drop" for other in server.others() if server.is_cut or other.is_cut]
+            server.inside("nft", "; ".join(["flush chain inet cut ports", *rules]))
 
     def set_disk_full(self, is_full):
         self.set_file(f"{self.data}/filler", False)
@@ -198,13 +208,19 @@ class Server:
 
 
 class Site:
-    """A pool with one shared repository and two protected machines for each server. Use it in `with`, after `enter_namespaces`."""
+    """A pool with one shared repository and two protected machines for each server. Use it in `with`, after `enter_namespaces`.
 
-    def __init__(self, program, servers=3, profile="normal"):
+    With `has_more_shares`, vm1 has a CD from the repository `isos`, and the disks of vm2 and vm3 are in the repository `second`.
+    """
+
+    def __init__(self, program, servers=3, profile="normal", has_more_shares=False):
         self.program, self.count, self.profile = os.path.abspath(program), servers, profile
         self.folder = tempfile.mkdtemp(prefix="ovm-chaos-", dir="/var/tmp")
-        self.library, self.events, self.servers, self.has_ended = f"{self.folder}/slow-disk.so", [], [], threading.Event()
+        self.library, self.events, self.servers, self.has_ended = f"{self.folder}/storage.so", [], [], threading.Event()
         self.machines = [f"vm{number}" for number in range(servers * 2)]
+        self.shares = f"{self.folder}/shares"
+        self.has_more_shares = has_more_shares
+        self.disks = {machine: "second" if has_more_shares and machine in ("vm2", "vm3") else "main" for machine in self.machines}
         self.keeps_files = False
 
     def __enter__(self):
@@ -216,7 +232,7 @@ class Site:
         return self
 
     def build(self):
-        run("clang", "-shared", "-fPIC", "-x", "c", "-o", self.library, "-", text=SLOW_DISK)
+        run("clang", "-shared", "-fPIC", "-o", self.library, f"{os.path.dirname(os.path.abspath(__file__))}/storage.c")
         run("mount", "-t", "tmpfs", "run", "/run")
         for words in ("link add name switch type bridge", "address add 10.0.0.254/24 dev switch", "link set dev switch up"):
             run("ip", *words.split())
@@ -233,17 +249,34 @@ class Site:
                 server.set_up("join", text=self.ovm("pool", "token", "create"))
             self.servers.append(server)
             wait(f"{server.name} to be active", self.are_servers_active)
-        os.mkdir(f"{self.folder}/storage")
-        self.ovm("storage", "add", f"{self.folder}/storage", "--name", "main")
+        self.add_share("main")
+        if self.has_more_shares:
+            self.add_more_shares()
         self.set_profile(self.profile)
-        for machine in self.machines:
-            self.ovm("vm", "create", machine, "--memory", "4G", "--disk", "16M", "--start")
+        for machine, share in self.disks.items():
+            drive = ["--cd", "blank"] if self.has_more_shares and machine == "vm1" else []
+            self.ovm("vm", "create", machine, "--memory", "4G", "--disk", "16M", "--repository", share, *drive, "--start")
         wait("all machines to be protected", self.is_well)
+
+    def add_share(self, name):
+        os.makedirs(f"{self.shares}/{name}")
+        self.ovm("storage", "add", f"{self.shares}/{name}", "--name", name)
+
+    def add_more_shares(self):
+        self.add_share("second")
+        self.add_share("isos")
+        wait("all servers to see the shares", self.are_shares_seen)
+        # The judge must know the place of the slots.
+        self.ovm("pool", "set", "--ha-slots", "main")
+        with open(f"{self.folder}/blank.iso", "wb") as file:
+            file.write((bytes(0x8000) + b"\x01CD001").ljust(1 << 20, b"\0"))
+        self.ovm("iso", "upload", file.name, "--repository", "isos")
 
     def __exit__(self, kind, *_):
         self.has_ended.set()
         for server in self.servers:
             server.end(*Server.VERBS)
+            server.mounts.communicate()
             run("umount", "--recursive", "--lazy", server.data)
             run("ip", "link", "delete", "dev", f"to-{server.name}")
         if kind or self.keeps_files:
@@ -314,6 +347,9 @@ class Site:
     def are_servers_active(self):
         return [server["status"] for server in self.ask("GET", "/v1/servers")["servers"]] == ["active"] * len(self.servers)
 
+    def are_shares_seen(self):
+        return all(len(share["servers"]) == len(self.servers) for share in self.ask("GET", "/v1/repositories")["repositories"])
+
     def is_well(self):
         """Whether all servers are back, and all machines run with protection, by the hosts' journals too."""
         if not all(server.is_running(kind) for server in self.servers for kind in Server.VERBS) or not self.are_servers_active():
@@ -330,8 +366,12 @@ class Site:
             emptiest, *_, fullest = sorted(places, key=lambda name: len(places[name]))
             if len(places[fullest]) - len(places[emptiest]) < 2:
                 return
-            self.ask("POST", f"/v1/vms/{places[fullest][0]}/migrate", {"server": emptiest})
-            wait("a migration", self.is_well)
+            self.migrate(places[fullest][0], emptiest)
+
+    def migrate(self, machine, target):
+        # The target refuses until it has repeated a check of the storage that has failed.
+        wait(f"{target} to take {machine}", lambda: self.ask("POST", f"/v1/vms/{machine}/migrate", {"server": target}))
+        wait("a migration", self.is_well)
 
 
 def is_protected_and_running(machine):
@@ -390,6 +430,39 @@ class Writer(threading.Thread):
         except OSError as error:
             return "unknown", repr(error)
         return {200: "acknowledged", 429: "retry", 503: "retry", 504: "unknown"}.get(status, "failed"), document.get("code")
+
+    def end(self):
+        self.is_ending.set()
+        self.join()
+
+
+class Observer(threading.Thread):
+    """A client that records the statements of one server each second. The server answers from its own state, also without a master."""
+
+    def __init__(self, site, server):
+        super().__init__(daemon=True)
+        self.site = site
+        self.server = server
+        self.is_ending = threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.is_ending.wait(1):
+            with contextlib.suppress(OSError), contextlib.closing(self.site.connect(self.server, timeout=3)) as connection:
+                while self.look(connection) and not self.is_ending.wait(1):
+                    pass
+
+    def look(self, connection):
+        status, answer = self.site.request(connection, "GET", "/v1/vms?consistency=stale")
+        if status != 200:
+            return False
+        machines = {machine["name"]: [machine["status"], machine.get("server"), machine["protection"]["status"]]
+                    for machine in answer["machines"]}
+        master = answer["meta"].get("master")
+        self.site.record("statement", server=self.server.name, master=master, machines=machines)
+        if master == self.server.name:
+            self.site.record("room", mayFail=self.site.request(connection, "GET", "/v1/pool/room")[1].get("mayFail", False))
+        return True
 
     def end(self):
         self.is_ending.set()
