@@ -64,6 +64,15 @@ class Turn(Conditions):
             if machine not in running_on(self.server):
                 self.site.migrate(machine, self.server.name)
 
+    @contextlib.contextmanager
+    def pinned(self, machine):
+        """The machine can neither migrate nor start elsewhere."""
+        self.site.ask("PATCH", f"/v1/vms/{machine}", {"preferredServers": [self.server.name]})
+        self.site.record("pinned", name=machine, isOn=True)
+        yield
+        self.site.record("pinned", name=machine, isOn=False)
+        self.site.ask("PATCH", f"/v1/vms/{machine}", {"preferredServers": []})
+
     def end_guest(self, how, seconds):
         """A guest ends by itself, and must come back."""
         machine = self.chance.choice(sorted(running_on(self.server)))
@@ -117,21 +126,19 @@ def late_port(turn):
 @case
 def lose_isos(turn):
     turn.gather("vm1")
-    turn.hold(85, turn.one, "isos-lost")
+    with turn.pinned("vm1"):
+        turn.hold(85, turn.one, "isos-lost")
 
 
 @case
 def lose_disks(turn):
     """Only vm2 may end: vm0 has its disk on another share, and vm3 may run nowhere else."""
     turn.gather("vm0", "vm2", "vm3")
-    turn.site.ask("PATCH", "/v1/vms/vm3", {"preferredServers": [turn.server.name]})
-    turn.site.record("pinned", name="vm3", isOn=True)
-    turn.begin(turn.one, "second-lost")
-    turn.await_failover(["vm2"], 120)
-    time.sleep(5)
-    turn.end_all()
-    turn.site.record("pinned", name="vm3", isOn=False)
-    turn.site.ask("PATCH", "/v1/vms/vm3", {"preferredServers": []})
+    with turn.pinned("vm3"):
+        turn.begin(turn.one, "second-lost")
+        turn.await_failover(["vm2"], 120)
+        time.sleep(5)
+        turn.end_all()
 
 
 @case
@@ -149,7 +156,7 @@ def hanging_start(turn):
     turn.site.ask("PATCH", f"/v1/vms/{first}", {"startOrder": 1, "preferredServers": [turn.server.name, target.name]})
     turn.begin([target], "start-hangs")
     turn.begin(turn.one, "power-off")
-    turn.await_failover(later, 150)
+    turn.await_failover(later, 60)
     turn.end([target], "start-hangs")
     turn.await_failover(seconds=60)
     turn.site.ask("PATCH", f"/v1/vms/{first}", {"startOrder": 5, "preferredServers": []})
@@ -195,10 +202,15 @@ def recover_fenced(turn):
     raise Failure(f"`ovm pool recover` has made a second pool of {turn.server.name}, while the others wrote beats.")
 
 
+def protect(site, setting):
+    for machine in site.machines:
+        wait(f"a change of {machine}", lambda: site.ask("PATCH", f"/v1/vms/{machine}", {"protect": setting}))
+
+
 @case
 def stall_in_job(turn):
-    """Without high availability no other server gets the job, so the watchdog must reset nobody."""
-    turn.site.ovm("pool", "set", "--ha", "off")
+    """Without protected machines no other server gets the job, so the watchdog must reset nobody."""
+    protect(turn.site, "off")
     time.sleep(5)
     turn.site.record("high-availability", isOn=False)
     turn.begin(turn.all, "storage-hangs")
@@ -208,7 +220,7 @@ def stall_in_job(turn):
     turn.end_all()
     time.sleep(2)
     turn.site.record("high-availability", isOn=True)
-    wait("high availability to be on", lambda: turn.site.ovm("pool", "set", "--ha", "on") is not None)
+    protect(turn.site, "auto")
 
 
 @case
