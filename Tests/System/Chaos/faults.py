@@ -144,7 +144,7 @@ def lose_disks(turn):
 @case
 def failing_starts(turn):
     turn.begin(turn.one, "power-off")
-    turn.hold(turn.site.fence + 12, turn.others, "starts-fail")
+    turn.hold(turn.site.fence + 40, turn.others, "starts-fail")
     turn.await_failover(seconds=60)
 
 
