@@ -143,8 +143,8 @@ struct AutostartTests {
         #expect((105...115).contains(began["small"] ?? 0), "\(began)")
     }
 
-    @Test("a failed start is tried again after 30 seconds and after 5 minutes, and then not any more")
-    func givesUp() throws {
+    @Test("a failed start is tried again for ever, with pauses that double up to two minutes")
+    func neverGivesUp() throws {
         var former = try ReconciliationTests.serving()
         try Self.run("web", AutostartChange(), in: &former)
         var scene = try Self.boot(former)
@@ -159,9 +159,10 @@ struct AutostartTests {
             }
         }
 
-        try #require(attempts.count == 3, "\(attempts)")
-        #expect((30...33).contains(attempts[1] - attempts[0]) && (300...303).contains(attempts[2] - attempts[1]), "\(attempts)")
+        let pauses = zip(attempts.dropFirst(), attempts).map(-)
+        try #require(attempts.count == 12, "\(attempts)")
+        #expect(zip(pauses, [1, 2, 4, 8, 16, 32, 64, 120, 120, 120, 120]).allSatisfy { ($1...$1 + 3).contains($0) }, "\(attempts)")
         let machine = try #require(scene.core.state.machinesInOrder.first)
-        #expect(machine.status == .error && machine.cause.includes(.foreign("There is no such kernel.")))
+        #expect(machine.waitsForStart && machine.cause.includes(.foreign("There is no such kernel.")))
     }
 }

@@ -13,6 +13,21 @@ import Testing
         #expect(PoolSimulation(settings).run().violations == [])
     }
 
+    @Test("the frozen machine of a stopped agent is not shown as running")
+    func showsNoFalseStatus() throws {
+        let scene = try ProtectedScene(.fast)
+        let server = try scene.server(isMaster: false)
+        let machine = try scene.machine(on: server)
+        scene.pool.stop(server)
+        scene.pool.expect { _ in !server.isRunning }
+        server.hasHalted = true
+
+        scene.leases.cut(.storage, of: scene.everybody, milliseconds: 8_000)
+        scene.pool.advance(milliseconds: 6_000)
+
+        #expect(server.runningDomains.isEmpty && scene.pool.state.machines[machine]?.status == .unknown)
+    }
+
     @Test("a fenced server that gets only its storage back stays frozen (fencing: appeal)")
     func staysFenced() throws {
         let scene = try ProtectedScene(.fast)

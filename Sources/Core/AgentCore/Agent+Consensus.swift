@@ -122,6 +122,8 @@ extension Agent {
     /// Notes which checks an applied command may require. This is only a hint. The actions follow from the state alone.
     private mutating func noteApplied(_ command: PoolEntry) {
         if command.command.mayHelpStarts { duties.starts.reconsider() }
+        // The restarts do not wait for the next round of the duties.
+        if case .lease(_, _, .fenced) = command.command { nextDuty = now.monotonic }
         switch command.command {
         case .machine(_, .putTag), .machine(_, .deleteTag): break
         case .hello(let hello):

@@ -34,7 +34,9 @@ extension Agent {
         let newest = storedState ?? state
         let silent = newest.activeServers.filter { server in
             let heard = max(duties.lastHeard[server.id] ?? .zero, isolation.lastLed)
-            return server.id != identity.server && server.isSessionOpen && now.monotonic - heard >= settings.unreachableAfter
+            // The holder of a stopped agent may freeze its machines at any time.
+            let isWatched = server.isSessionOpen || !newest.protectedMachines(on: server.id).isEmpty
+            return server.id != identity.server && isWatched && now.monotonic - heard >= settings.unreachableAfter
         }.map(\.id)
         let own = ownSight(in: newest)
         guard leaderlessState?.silent != silent || leaderlessState?.own != own else { return }

@@ -95,6 +95,13 @@ enum LeaseCommands {
     private static func take(_ renewal: LeaseRenewal, of server: Server, _ state: inout PoolState) {
         guard renewal != server.lease.renewal else { return }
         state.serverTable.changeLease(of: server.id, at: state.appliedIndex) { $0.renewal = renewal }
+        if !server.isSessionOpen, renewal == .none || renewal == .unknown {
+            // The machines of a stopped agent count as running only while their lease is renewed.
+            for machine in state.protectedMachines(on: server.id).compactMap({ state.machines[$0] }) {
+                let step = machine.serverLost(state.directory)
+                state.machines.commit(step, &state.context)
+            }
+        }
         let usual: LeaseRenewal = state.leaseTerms?.slots == nil ? .master : .both
         guard renewal != server.lease.renewal ?? usual else { return }
         state.context.note(.server, server.name.text, .serverLease, .renewalChanged(server: server.name, renewal: renewal))

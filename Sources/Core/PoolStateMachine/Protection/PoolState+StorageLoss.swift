@@ -20,9 +20,10 @@ extension PoolState {
     package func machinesToRescue(on server: Server, from lost: [RepositoryPlace]) -> [VirtualMachineID] {
         var planned: [ServerID: Int] = [:]
         var rescued: [VirtualMachineID] = []
-        for machine in protectedMachines(on: server.id).compactMap({ machines[$0] }) where lost.contains(where: machine.writes) {
+        for var machine in protectedMachines(on: server.id).compactMap({ machines[$0] }) where lost.contains(where: machine.writes) {
             let order = machine.placement?.order
             guard machine.shouldRunAgain && order == nil || order?.thenAwaited != nil else { continue }
+            machine.awaitedStart = restart(of: machine, from: lost)
             let memory = machine.requirements.memory.count
             let target = placer.decidePlacement(for: machine, without: [server.id]).verdicts.first { verdict in
                 guard case .score = verdict.finding, let other = servers[verdict.server], let capacity = other.facts?.capacity,
@@ -37,13 +38,20 @@ extension PoolState {
         return rescued
     }
 
+    /// The facts of the machine's own server no longer show which of its disks are shared. Those of another server do.
+    private func restart(of machine: VirtualMachine, from lost: [RepositoryPlace]) -> AwaitedStart {
+        let other = activeServers.first { server in lost.allSatisfy { server.sees($0.identity) } }
+        var awaited = AwaitedStart(sharedRoots: MachineTable.sharedRoots(of: machine, other?.facts))
+        awaited.isFailover = true
+        return awaited
+    }
+
     /// Carries out the master's forced stop. The machine then starts on another server. The stop is void if it would no longer help.
     mutating func rescue(_ id: VirtualMachineID) -> CommandResult {
         guard let machine = machines[id], let placement = machine.placement, let server = servers[placement.server],
             machinesToRescue(on: server, from: repositoriesLost(by: server)).contains(id)
         else { return .none }
-        var awaited = AwaitedStart(sharedRoots: MachineTable.sharedRoots(of: machine, server.facts))
-        awaited.isFailover = true
+        let awaited = restart(of: machine, from: repositoriesLost(by: server))
         context.note(machine, .machineStopping, .machineLostRepository(vm: machine.name, server: server.name))
         machines.commit(machine.stopUntilRestart(awaited, .destroy, task: context.newTask, directory), &context)
         return .none
