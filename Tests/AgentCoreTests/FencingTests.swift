@@ -232,8 +232,12 @@ struct FencingTests {
         try scene.start(on: server, access: .read)
         let others = server.guests.dropFirst().map(\.number)
 
+        var hanging = LeaseScene.facts
+        hanging.failedChecks = FailedChecks.none.adding(silent: hanging.repositories.map(\.identity))
+        scene.step(.factsRead(hanging), on: server)
+        scene.elapse(.seconds(20))
         scene.step(.factsRead(AgentScene.facts), on: server)
-        scene.elapse(.seconds(59))
+        scene.elapse(.seconds(39))
         #expect(server.running == 4)
         scene.elapse(.seconds(45))
 

@@ -24,6 +24,19 @@ struct GuestRestartTests {
         #expect(doublings == [nil, 1, 2, nil] && scene.state.inconsistency == nil)
     }
 
+    @Test("the restarts go on if a fault has cost the protection, but not if an operator has ended it")
+    func outlastsLostProtection() throws {
+        var scene = try PoolScene.protected()
+        let id = try scene.runFreely(on: PoolScene.two)
+        scene.observe(id, .ended(.crashed, isTooSoon: false))
+        var machine = try #require(scene.state.machines[id])
+
+        machine.placement?.protection = .off
+        #expect(machine.restarts(after: .crashed))
+        machine.protection = .off
+        #expect(!machine.restarts(after: .crashed))
+    }
+
     @Test("an action in the vm.cfg decides")
     func obeysConfiguration() throws {
         var scene = try PoolScene.protected()

@@ -47,9 +47,8 @@ import Testing
         let server = try scene.server(isMaster: isMaster)
 
         scene.leases.slots.mountCopy(of: try #require(scene.pool.state.leaseTerms?.slots), on: server)
-        scene.pool.advance(milliseconds: 5_000)
-        scene.leases.cut(.management, of: [server.id], milliseconds: 30_000)
-        scene.pool.advance(milliseconds: 10_000)
+        scene.pool.advance(milliseconds: 6_000)
+        scene.leases.cut(.management, of: [server.id], milliseconds: 20_000)
         for other in scene.pool.serversInOrder where other.id != server.id {
             scene.pool.crash(other)
             scene.pool.restart(other.id)

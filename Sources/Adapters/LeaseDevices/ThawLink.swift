@@ -1,7 +1,7 @@
 import Glibc
 package import Leases
 
-/// The connection of `ovm agent thaw` to the holder. The calls block.
+/// The connection of `ovm agent thaw` and `stop-guests` to the holder. The calls block.
 package final class ThawLink {
     /// The holder sends a status each second.
     private static let timeoutMilliseconds: Int32 = 10_000

@@ -9,7 +9,7 @@ extension Agent {
     mutating func keepLeases(_ effects: inout [AgentEffect]) {
         guard !isHalted, dismissedBy == nil else { return }
         let (own, now) = (identity.server, now.monotonic)
-        leases.follow(raft.status, isReadyMaster: raft.isReadyMaster, settings.raft, at: now)
+        leases.follow(raft.status, as: own, isReadyMaster: raft.isReadyMaster, settings.raft, at: now)
         let voters = raft.configuration.voters
         leases.ask(as: own, voters: voters, at: now, &effects)
         leases.answer(state, as: own, at: now, &effects)

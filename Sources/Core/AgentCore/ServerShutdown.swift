@@ -33,7 +33,7 @@ package struct ServerShutdown: Sendable {
 
     /// The data of the log about one placement on this server.
     package struct Guest: Hashable, Sendable {
-        let startOrder: Int
+        package let startOrder: Int
         /// Whether an operator paused the guest. Other paused domains have never run here, and another server may own their disks.
         let isPaused: Bool
 

@@ -149,8 +149,9 @@ extension VirtualMachine {
         return reserved
     }
 
-    /// Whether the machine is placed with protection, confirmed or not. The pool then keeps its guest running.
-    package var isKeptRunning: Bool { placement.map { $0.protection != .off } ?? false }
+    /// Whether the machine is placed with protection, confirmed or not. The pool then keeps its guest running. It goes on
+    /// with that after a crash, also if a fault has cost the restart its protection.
+    package var isKeptRunning: Bool { placement.map { $0.protection != .off || protection != .off && lastCrash != nil } ?? false }
 
     /// Returns the action after the guest has ended for this reason. Nil if the reason has no action.
     package func endAction(for reason: MachineStopReason) -> MachineEndAction? {

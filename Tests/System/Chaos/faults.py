@@ -177,8 +177,6 @@ def reboot_guest_without_master(turn):
 @case
 def copied_share(turn):
     """The server renews its lease on a copy, so its silence proves nothing."""
-    if turn.server is wait("a master", turn.site.master):
-        turn.aim(turn.others[0])
     turn.begin(turn.one, "main-copied")
     time.sleep(15)
     turn.hold(turn.long + 5, turn.one, "network-cut")

@@ -95,8 +95,9 @@ class World:
                 self.switch(self.pinned[event["name"]], event, event["isOn"])
             elif event["event"] == "high-availability":
                 self.switch(self.without_high_availability, event, not event["isOn"])
-            elif event.get("kind") in ("barred", "unbarred", "booted"):
-                self.switch(self.barred[event["server"]], event, event["kind"] == "barred")
+            elif event.get("kind") == "barred":
+                # Without unfinished writes, the holder lifts the bar at once.
+                self.barred[event["server"]].add(event["at"])
 
     def read_domains(self, history):
         living = {}

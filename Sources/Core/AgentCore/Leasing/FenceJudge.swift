@@ -163,10 +163,8 @@ struct FenceJudge: Sendable {
         guard isWritten(slots.content(of: server.lease.slot), by: server, own), !slots.elsewhere.contains(server.id),
             server.lease.renewal != .otherStorage
         else { return false }
-        // If the master misses the beats of all others, the copy may be its own. The server would never see an intent there.
-        let others = state.activeServers.filter { $0.id != own.server && $0.isSessionOpen && $0.isReachable }
-        return !others.contains { slots.elsewhere.contains($0.id) }
-            || others.contains { other in slots.lastBeat(in: other.lease.slot).map { now - $0 < silence } ?? false }
+        // The server would never see an intent in the master's copy.
+        return !slots.mayBeCopy(beside: state.activeServers.filter { $0.id != own.server }, at: now)
     }
 
     /// Whether the slot shows that the server writes to this storage. If its beats go to other storage, an unchanged slot proves nothing.

@@ -46,7 +46,7 @@ struct LeaseKeeper: Sendable {
     }
 
     /// Follows Raft. The master takes office when it has applied the first entry of its term. Earlier requests wait for that.
-    mutating func follow(_ status: RaftStatus, isReadyMaster: Bool, _ settings: RaftSettings, at now: MonotonicInstant) {
+    mutating func follow(_ status: RaftStatus, as own: ServerID, isReadyMaster: Bool, _ settings: RaftSettings, at now: MonotonicInstant) {
         if status != raftStatus {
             raftStatus = status
             faults.follow(hasLeader: status.leader != nil, election: settings.electionTimeoutMost, at: now)
@@ -55,7 +55,7 @@ struct LeaseKeeper: Sendable {
             if status.leader != nil { asker.askSoon() }
         }
         guard isReadyMaster, office == nil else { return }
-        office = Office(review: LeaseReview(at: now), reviewedAt: now)
+        office = Office(review: LeaseReview(of: own, at: now), reviewedAt: now)
         isDue = true
     }
 

@@ -4,13 +4,14 @@ import PoolStateMachine
 
 /// The master's view of how each server renews its lease, and of the servers that must give up their machines.
 ///
-/// Safety rests on nothing here. A review serves one term of one master.
+/// Safety rests only on the report `otherStorage`. A review serves one term of one master.
 struct LeaseReview: Sendable {
     /// The time without the management network and the guests' network, after which a server gets an order.
     static let networkPatience: Duration = .seconds(30)
     /// A server whose last request or beat is younger counts as alive.
     private static let recent: Duration = .seconds(3)
 
+    private let own: ServerID
     private let began: MonotonicInstant
     private var requestedAt: [ServerID: MonotonicInstant] = [:]
     private var answeredAt: [ServerID: MonotonicInstant] = [:]
@@ -18,7 +19,10 @@ struct LeaseReview: Sendable {
     private var networkLostAt: [ServerID: MonotonicInstant] = [:]
     private var storageLosses: [ServerID: StorageLoss] = [:]
 
-    init(at now: MonotonicInstant) { began = now }
+    init(of master: ServerID, at now: MonotonicInstant) {
+        own = master
+        began = now
+    }
 
     mutating func requested(by server: ServerID, at now: MonotonicInstant) { requestedAt[server] = now }
     mutating func answered(_ server: ServerID, at now: MonotonicInstant) { answeredAt[server] = now }
@@ -42,7 +46,8 @@ struct LeaseReview: Sendable {
         var losses: (network: [ServerID: MonotonicInstant], storage: [ServerID: StorageLoss]) = ([:], [:])
         for server in servers {
             func report(_ report: LeaseReport) { commands.append(.lease(server: server.id, session: server.session, report)) }
-            if let renewal = renewal(of: server, terms, slots, at: now), renewal != server.lease.renewal { report(.renewal(renewal)) }
+            let renewal = hasOtherSlots(server, state, slots, at: now) ? .otherStorage : renewal(of: server, terms, slots, at: now)
+            if let renewal, renewal != server.lease.renewal { report(.renewal(renewal)) }
             guard server.lease.order == nil else { continue }
             if othersHaveBoth, hasGuestNetwork(server, slots, at: now) == false {
                 let since = max(networkLostAt[server.id] ?? now, requestedAt[server.id] ?? began)
@@ -60,13 +65,19 @@ struct LeaseReview: Sendable {
         return commands
     }
 
+    /// The next master may get no request of this server. So the finding stays in the log until the beats are back. The master finds its own
+    /// beats in a copy too, so only those of the others clear it.
+    private func hasOtherSlots(_ server: Server, _ state: PoolState, _ slots: SlotWatch, at now: MonotonicInstant) -> Bool {
+        let writers = server.id == own ? state.activeServers.filter { $0.id != own } : [server]
+        if server.lease.renewal == .otherStorage, !slots.showsBeat(ofAny: writers, at: now) { return true }
+        return server.id == own ? slots.mayBeCopy(beside: writers, at: now) : slots.elsewhere.contains(server.id)
+    }
+
     /// A way counts as lost after the length of a lease. Nil while this master has not watched for that long.
     private func renewal(of server: Server, _ terms: LeaseTerms, _ slots: SlotWatch, at now: MonotonicInstant) -> LeaseRenewal? {
         let length = Duration.milliseconds(terms.leaseMilliseconds)
         let asks = isRecent(answeredAt[server.id], within: length, at: now)
         let beats = isRecent(slots.lastBeat(in: server.lease.slot), within: length, at: now)
-        // The next master may get no request of this server. So the finding stays in the log until the beats are back.
-        if slots.elsewhere.contains(server.id) || server.lease.renewal == .otherStorage && !beats { return .otherStorage }
         guard asks && (beats || terms.slots == nil) || now - began >= length else { return nil }
         if !asks, !beats, terms.slots != nil,
             slots.content(of: server.lease.slot) == .empty || !isRecent(slots.lastReadEnd, within: length, at: now)

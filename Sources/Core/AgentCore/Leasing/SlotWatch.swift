@@ -175,6 +175,16 @@ struct SlotWatch: Sendable {
     /// Whether a visit has written an intent beside this slot and then read it, and began at this instant or later.
     func hasRead(afterIntentFor slot: Int, since instant: MonotonicInstant) -> Bool { intents[slot].map { $0 >= instant } ?? false }
 
+    /// Whether one of these servers has written a beat that this server has found just now.
+    func showsBeat(ofAny servers: [Server], at now: MonotonicInstant) -> Bool {
+        servers.contains { server in lastBeat(in: server.lease.slot).map { now - $0 < LeaseTiming.interval * 3 } ?? false }
+    }
+
+    /// Whether this server may have the copy itself: it misses beats that the others report, and finds none of them.
+    func mayBeCopy(beside others: [Server], at now: MonotonicInstant) -> Bool {
+        others.contains { $0.isSessionOpen && $0.isReachable && elsewhere.contains($0.id) } && !showsBeat(ofAny: others, at: now)
+    }
+
     /// Whether a read has succeeded just now.
     func isReadable(at now: MonotonicInstant) -> Bool { lastReadEnd.map { now - $0 < CommonFaults.shortest } ?? false }
 }

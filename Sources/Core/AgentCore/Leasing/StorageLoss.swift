@@ -12,8 +12,6 @@ struct StorageLoss: Sendable {
     private static let migrationsAtOnce = 2
 
     private let since: MonotonicInstant
-    /// Whether Domain-0 may hold writes for the repository. No domain with such a write ends before the server is reset.
-    private var hangs = false
     /// The machine that was stopped last.
     private var leaving: (machine: VirtualMachineID, since: MonotonicInstant)?
     private var migratedAt: [VirtualMachineID: MonotonicInstant] = [:]
@@ -21,7 +19,8 @@ struct StorageLoss: Sendable {
     init(since: MonotonicInstant) { self.since = since }
 
     mutating func rescue(_ server: Server, from lost: [RepositoryPlace], _ state: PoolState, at now: MonotonicInstant) -> [PoolCommand] {
-        if lost.contains(where: server.waits) { hangs = true }
+        // No domain ends while Domain-0 holds one of its writes. Only a reset frees its machine then.
+        var hangs = lost.contains(where: server.waits)
         guard now - since >= Self.patience else { return [] }
         if !hangs, let leaving, let machine = state.machines[leaving.machine] {
             // One machine leaves at a time, so that the next one does not count on the same room.

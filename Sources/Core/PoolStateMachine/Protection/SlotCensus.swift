@@ -32,10 +32,10 @@ package struct SlotCensus: Sendable {
         Self.candidates(in: state).min { (writers[$0.place] ?? 0, $0.servers) > (writers[$1.place] ?? 0, $1.servers) }?.place
     }
 
-    /// The place to which the slots should move now. It needs more than twice the machines, so the slots do not go back and forth.
+    /// The place to which the slots should move now. They never leave a protected machine, so no user can take them from another.
     package func destination(in state: PoolState) -> RepositoryPlace? {
         guard Self.mayMove(in: state), case .repository(let present)? = state.leaseTerms?.slots, let best = best(in: state),
-            writers[best] ?? 0 > 2 * (writers[present] ?? 0)
+            writers[best] != nil, writers[present] == nil
         else { return nil }
         let isUsable = Self.hosts(in: state).allSatisfy { server in
             guard server.death == nil, server.sees(present.identity) || !state.protectedMachines(on: server.id).isEmpty else { return true }

@@ -3,6 +3,8 @@ import AgentPorts
 import AgentRuntime
 import ArgumentParser
 import Glibc
+import LeaseDevices
+import Leases
 import Logging
 import PoolModel
 import ServerEnvironment
@@ -82,7 +84,10 @@ struct AgentStopGuestsCommand: AsyncParsableCommand {
         defer { storage.close() }
         var stored = StoredPool(decoder: WireStateSnapshotCoding(), entriesInMemory: 1)
         try storage.load(into: &stored)
-        return stored.guests(on: ServerID(configuration.server))
+        let guests = stored.guests(on: ServerID(configuration.server))
+        // An unpause would take a pause of the holder away, and another server may run the machine by now (fencing: freeze).
+        let holder = ThawLink(folder: HolderFolder(directory, hypervisor: configuration.hypervisor))?.nextStatus()
+        return holder?.isFrozen == true ? guests.mapValues { ServerShutdown.Guest(startOrder: $0.startOrder) } : guests
     }
 
     private static func leaveNote(of placements: [DomainOwnership], in directory: DataDirectory) {

@@ -11,8 +11,8 @@ struct AgentThawCommand: ParsableCommand {
             Frozen virtual machines run again by themselves when the master or the storage is back. Run this command as root if they do \
             not. It needs no agent. It refuses if this server has seen that the pool has fenced it.
 
-            Make sure first that no other server runs these virtual machines, and that the other servers have no majority. A virtual \
-            machine that runs twice destroys its disks.
+            Make sure first that no other server runs these virtual machines. Keep the agents of the other servers stopped until this \
+            server reaches them or the storage again. They would otherwise start the virtual machines too, which destroys their disks.
 
               ovm agent thaw
               ovm agent thaw --yes charlie
@@ -31,7 +31,7 @@ struct AgentThawCommand: ParsableCommand {
         guard try isFrozen(ThawLink(folder: folder)?.nextStatus()) else { return print("No virtual machine of this server is frozen.") }
         try confirm(configuration.name)
         _ = try isFrozen(ThawLink(folder: folder)?.thaw())
-        print("The virtual machines of this server run again.")
+        print("The virtual machines of this server run again. Keep the other agents stopped until it reaches them or the storage.")
     }
 
     /// Ends the command if the holder is silent or knows of a fence.
@@ -53,7 +53,8 @@ struct AgentThawCommand: ParsableCommand {
         Console.note(
             """
             This server cannot tell whether the pool has started its virtual machines elsewhere. A virtual machine that runs twice \
-            destroys its disks. Go on only if you have seen that no other server runs them, and that the others have no majority.
+            destroys its disks. Go on only if you have seen that no other server runs them. Keep the agents of the other servers \
+            stopped until this server reaches them or the storage again.
 
             """)
         guard yes ?? Console.answer(to: "To thaw the virtual machines, type the name of this server: ") != name else { return }

@@ -29,7 +29,7 @@ enum AlertWords {
         """,
         .alertIsOver: "Alert {alert} ({kind}) is over.",
         .alertLeaseOnOtherStorage: """
-        The master does not find the beats of {servers}{rest? and {rest} more} in {path}. A server has mounted a copy of that storage. \
+        A server has mounted a copy of {path}, so not all servers find the beats of {servers}{rest? and {rest} more}. \
         The pool cannot restart the machines of these servers after a failure. => Mount the same storage on all servers.
         """,
         .alertLeaseWithoutMaster: """

@@ -63,7 +63,7 @@ package enum LeaseMutation: String, Hashable, Sendable, CaseIterable {
     case unpausesAfterFreeze
     /// The holder gets each answer with the time of its arrival. The agent sometimes stalls before it passes one on.
     case leaseFromAnswer
-    /// The agents read the slots from a cache.
+    /// The agents read the slots from a cache. The servers report no beats, which would reveal that.
     case cachedSlots
     /// The writes of the master to the order blocks are lost.
     case lostIntent

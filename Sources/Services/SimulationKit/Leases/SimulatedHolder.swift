@@ -163,7 +163,8 @@ final class SimulatedHolder {
         case .appeal(let beat, let place, let slot):
             let life = life
             leases.slots.appeal(beat, to: slot, at: place, from: server) { if self.life == life { self.give(.appealEnded($0)) } }
-        case .tell(let told):
+        case .tell(var told):
+            if leases.mutation == .cachedSlots { told.lastBeat = 0 }
             status = told
             if connectedAgent == server.run { leases.give(.holderReported(told), toAgentOf: server, after: Self.latency) }
         case .notice(.frozen): leases.frozen(server)
