@@ -3,7 +3,8 @@ import collections
 
 from world import RECONNECT, SECOND, lasting, prolong, spans, union
 
-ROWS = ["Running", "Frozen", "Running, without a master", "Frozen, without a master", "Protected", "one server may fail",
+# A master thaws a server at once. So "Frozen" with a master is checked if it occurs, but no run must reach it.
+ROWS = ["Running", "Running, without a master", "Frozen, without a master", "Protected", "one server may fail",
         "no harm: a guest ends", "no harm: a freeze begins", "no harm: a freeze ends"]
 # A status may be out of date for this time.
 LAG = 10 * SECOND
