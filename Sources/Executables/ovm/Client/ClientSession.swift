@@ -61,7 +61,8 @@ enum ClientSession {
         _ options: ClientOptions, reason: String?, _ body: (PoolClient, Console) async throws -> Void
     ) async throws {
         try await run(options, reason: reason) { client, console in
-            let start = try await client.endsOfProtection(since: nil).through
+            // No request comes before those of the command, because its failure would keep the command from being tried.
+            let start = APITime(milliseconds: Int64(Date.now.timeIntervalSince1970 * 1_000))
             do {
                 try await body(client, console)
             } catch let status as ExitCode where status == .failure {
@@ -73,9 +74,9 @@ enum ClientSession {
         }
     }
 
-    private static func warnOfProtection(since index: UInt64, _ client: PoolClient) async {
+    private static func warnOfProtection(since start: APITime, _ client: PoolClient) async {
         do {
-            for event in try await client.endsOfProtection(since: index).events {
+            for event in try await client.endsOfProtection(since: start).events {
                 Console.note(TextTable.printable("Warning: \(event.message.followed(by: event.remedy))") + "\n")
             }
         } catch {

@@ -59,12 +59,12 @@ package enum ProtectionText {
 }
 
 extension PoolClient {
-    /// The events about machines that have lost their protection, as the answering server has them. Without `since`, only the newest one.
-    package func endsOfProtection(since: UInt64?) async throws(ClientError) -> EventListDocument {
+    /// The events about machines that have lost their protection, as the answering server has them.
+    package func endsOfProtection(since start: APITime) async throws(ClientError) -> EventListDocument {
         var reader = self
         reader.onOlderState = { _ in }
-        let filter = EventFilterText(kinds: PoolEventKind.machineUnprotected.rawValue)
-        return try await reader.events(since: since, last: since == nil ? 1 : nil, filter: filter)
+        let filter = EventFilterText(kinds: PoolEventKind.machineUnprotected.rawValue, from: start)
+        return try await reader.events(last: 100, filter: filter)
     }
 
     /// Orders a server to give up its protected machines.
