@@ -53,7 +53,12 @@ struct RewordingTests {
     private static func client(of name: String, in pool: KilledPool) throws -> PoolClient {
         var file = pool.file
         file.servers.removeAll { $0.name != name }
-        return try PoolClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+        // The test makes 40 handshakes at once, and is not about their speed.
+        var limits = ClientLimits()
+        limits.connect = .seconds(60)
+        limits.attempt = .seconds(60)
+        limits.timeout = .seconds(60)
+        return try PoolClient(file: file, limits: limits, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
     }
 
     private static func metric(_ name: String, of client: PoolClient) async throws -> Int {
