@@ -267,6 +267,13 @@ struct ProtectionTests {
         scene.apply(SlotCensus.move, by: master)
 
         #expect(scene.state.leaseTerms?.slots?.path == "/disks/.ovm-leases")
+
+        // More machines on other storage do not take the slots from this one.
+        for number in 2...4 {
+            scene.apply(.createMachine(try PoolScene.definition("other\(number)", disks: [MachineDisk("/repo/\(number).img")])))
+            try scene.start(VirtualMachineID(.init(number)))
+        }
+        expectRefused(scene.apply(SlotCensus.move, by: master), .notAllowed)
     }
 
     @Test("the second of three voters gets a warning before its maintenance")

@@ -292,7 +292,7 @@ for applet in sh mount umount cat echo sleep uname ls ps free ip ping nc date in
   ln -sf busybox "$into/usr/bin/$applet"
 done
 mkdir -p "$into/lib/modules"
-for name in xen-netfront xen-blkfront; do strip -g -o "$into/lib/modules/$name.ko" "$(module $name)"; done
+for name in xen-netfront xen-blkfront watchdog xen_wdt; do strip -g -o "$into/lib/modules/$name.ko" "$(module $name)"; done
 install -m 755 "$lab/Guest/init" "$into/init"
 install -m 755 "$lab/Guest/poweroff" "$lab/Guest/reboot" "$into/usr/sbin/"
 pack | gzip -9n > "$out/guest.cpio.gz"

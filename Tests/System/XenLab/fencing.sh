@@ -3,10 +3,11 @@
 #
 #   fencing.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
 #
-# The parts, by default all: holder network storage alone everybody both stall power orderly rolling all-off. LEASE is normal, patient or 20s.
+# The parts, by default all: guest rolling holder network storage alone everybody both stall power orderly all-off.
+# LEASE is normal, patient or 20s.
 # The guests write numbered blocks all the while. After each part, the blocks of each disk must form one chain (Guest/init).
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="holder network storage alone everybody both stall power orderly rolling all-off"
+parts=${*:2} all_parts="guest rolling holder network storage alone everybody both stall power orderly all-off"
 servers="1 2 3 4" members="1 2 3" nas=4 machines="one two"
 # At full speed, the beats and heartbeats of four emulated servers alone need more than two cores.
 export SYSTEMD=1 DOM0_MEMORY=512 SLOWDOWN=${SLOWDOWN:-3}
@@ -118,6 +119,47 @@ needs "protected machines write" '
   settles'
 needs "the storage has no foreign file" 'pool storage check nas'
 
+if wants guest; then
+  # boots_again COMMAND: runs a command of xl on the server $victim. The machine must then write in a new domain there.
+  boots_again() {
+    in_dom0 -$victim "former=\$(xl domid one); xl $1; until_true $PATIENCE \"[ \\\$(xl domid one) -gt \$former ]\""
+    server=$victim
+    counts_on one
+  }
+  victim=$(place one)
+  needs "no master: a guest reboots" '
+    for id in $(others $victim); do in_dom0 -$id "systemctl stop ovm-agent"; done
+    idle $lease; boots_again "reboot one"; before=$(in_dom0 -$victim "xl domid one")
+    for id in $(others $victim); do start_agent $id; done
+    settles; [ "$(in_dom0 -$victim "xl domid one")" = "$before" ]'
+  needs "a guest crashes: started again" 'boots_again "sysrq one c"; settles'
+fi
+
+# reboot_state: prints the state of the rolling reboot. next_off: prints a server that is off.
+reboot_state() { pool task show "$(cat "$work/task")" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["status"])'; }
+next_off() { for id in $members; do ./boot.sh alive "$id" || { echo "$id"; return 0; }; done; return 1; }
+if wants rolling; then
+  needs "rolling reboot: begins" '
+    runs > "$work/runs"
+    until_true $PATIENCE "pool pool reboot --dry-run"
+    pool pool reboot --yes --no-wait -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"id\"])" > "$work/task"'
+  for turn in first second third; do
+    needs "  the $turn server reboots" '
+      until_true $((2 * PATIENCE)) "next_off || [ \"\$(reboot_state)\" = failed ]"
+      victim=$(next_off) || { pool task show "$(cat "$work/task")"; false; }
+      [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]
+      for name in $machines; do [ "$(domains $name $(others $victim))" = 1 ]; done
+      ./boot.sh start $victim; ./boot.sh wait $victim
+      echo $victim >> "$work/rebooted"'
+  done
+  needs "  no guest has booted again" '
+    until_true $PATIENCE "reboot_state | grep -xE \"done|failed\""
+    pool task show "$(cat "$work/task")"
+    [ "$(reboot_state)" = done ]
+    [ "$(sort "$work/rebooted" | xargs)" = "$members" ]
+    settles; runs | diff "$work/runs" -'
+fi
+
 if wants holder; then
   victim=$(place one)
   needs "holder killed: a new one takes over" '
@@ -221,31 +263,6 @@ if wants orderly; then
     [ "$(runs)" = "$before" ]
     [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]'
   needs "  the server returns" 'returns $victim'
-fi
-
-# reboot_state: prints the state of the rolling reboot. next_off: prints a server that is off.
-reboot_state() { pool task show "$(cat "$work/task")" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["status"])'; }
-next_off() { for id in $members; do ./boot.sh alive "$id" || { echo "$id"; return 0; }; done; return 1; }
-if wants rolling; then
-  needs "rolling reboot: begins" '
-    runs > "$work/runs"
-    until_true $PATIENCE "pool pool reboot --dry-run"
-    pool pool reboot --yes --no-wait -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"id\"])" > "$work/task"'
-  for turn in first second third; do
-    needs "  the $turn server reboots" '
-      until_true $((2 * PATIENCE)) "next_off || [ \"\$(reboot_state)\" = failed ]"
-      victim=$(next_off) || { pool task show "$(cat "$work/task")"; false; }
-      [ "$(grep -ac "Watchdog timer fired" "$RUN/$victim.log")" = 0 ]
-      for name in $machines; do [ "$(domains $name $(others $victim))" = 1 ]; done
-      ./boot.sh start $victim; ./boot.sh wait $victim
-      echo $victim >> "$work/rebooted"'
-  done
-  needs "  no guest has booted again" '
-    until_true $PATIENCE "reboot_state | grep -xE \"done|failed\""
-    pool task show "$(cat "$work/task")"
-    [ "$(reboot_state)" = done ]
-    [ "$(sort "$work/rebooted" | xargs)" = "$members" ]
-    settles; runs | diff "$work/runs" -'
 fi
 
 if wants all-off; then

@@ -155,6 +155,8 @@ long "a guest reboots itself: started again" 'machine boots pv "act=reboot after
   becomes boots Running; pool vm stop boots --force; is_true boots'
 long "a guest crashes: started again" 'machine crashes pv "act=crash after=9" "on_crash = \"restart\""; pool vm start crashes
   until_true $PATIENCE "[ \$(of crashes epoch) -ge 2 ]"; becomes crashes Running; pool vm stop crashes --force; is_true crashes'
+long "a guest hangs: started again" 'machine hangs pv "act=hang after=9" "on_watchdog = \"restart\""; pool vm start hangs
+  until_true $PATIENCE "[ \$(of hangs epoch) -ge 2 ]"; becomes hangs Running; pool vm stop hangs --force; is_true hangs'
 long "a guest crashes: dumped, started again" 'machine dumped pv "act=crash after=9" "on_crash = \"coredump-restart\""; pool vm start dumped
   until_true $PATIENCE "[ \$(of dumped epoch) -ge 2 ]"; pool event ls --object vm/dumped | grep vm-core-dumped
   pool vm stop dumped --force; is_true dumped
