@@ -66,7 +66,7 @@ struct FolderTargetTests {
         let scene = try Scene()
         try scene.write([0, 1], bytes: 65_536)
         let backup = try await scene.backUp(scene.content(pieces: 2, stamps: [0: 1, 1: 1])).backup
-        try await scene.store.check(scene.target, part: (1, 1))
+        #expect(try await scene.store.check(scene.target, part: (1, 1)) == nil)
 
         for piece in ["00000000", "00000001"] {
             try scene.shell("restic restore \(backup.id) -t tree && cd tree && rm xvda/000000/\(piece) && restic backup --host \(piece) .")
@@ -83,9 +83,47 @@ struct FolderTargetTests {
         let pack = try scene.shell("ls -S target/data/*/* | head -1")
         try scene.shell("printf 12345678 | dd of=\(pack) bs=1 seek=99999 conv=notrunc")
         #expect(await fault { try await scene.expectRestore(backup) } == .damaged)
-        #expect(await fault { try await scene.store.check(scene.target, part: (1, 1)) } == .damaged)
+        #expect(try await scene.store.check(scene.target, part: (1, 1))?.packs == [String(pack.suffix(64))])
         try scene.shell("rm \(pack)")
         #expect(await fault { try await scene.expectRestore(backup) } == .damaged)
+    }
+
+    @Test(
+        "a repair keeps each readable piece, and the next backup heals the old one",
+        arguments: [("printf 12345678 | dd of=$P bs=1 seek=99999 conv=notrunc", 1...1), ("truncate -s 3M $P", 1...2), ("rm $P", 2...2)])
+    func heals(harm: String, lost: ClosedRange<Int>) async throws {
+        let scene = try Scene()
+        // The pieces share no blob. The first one fills most of the pack, and the second one is a single small blob.
+        try scene.shell("head -c 4100K /dev/urandom > image; truncate -s 4100K rest")
+        let target = BackupAccess(address: scene.repository, key: Scene.key)
+        var content = scene.content(pieces: 2, less: Scene.piece - 4_096, stamps: [0: 1, 1: 1])
+        let backup = try await scene.backUp(content, to: target).backup
+        try scene.shell("P=$(ls -S target/data/*/* | head -1); chmod u+w $P; \(harm)")
+
+        let damage = try #require(try await scene.store.check(target, part: (1, 1)))
+        try await scene.store.repair(damage, in: target)
+
+        #expect(try await scene.store.check(target, part: (1, 1))?.isRestSound == true)
+        #expect(try await scene.store.incompleteBackups(in: target) == [backup.id])
+        let source = BackupSource(target: try #require(BackupName("nas")), backup: backup.id, disk: "xvda", bytes: 4_100 << 10)
+        let holes = try await scene.store.salvage(source, in: target, into: "\(scene.folder)/rest") { _ in }
+        #expect(lost.contains(holes.count))
+        for piece in [0, 1] where !holes.contains(piece) { try scene.shell("cmp -i \(piece * Scene.piece) -n \(Scene.piece) rest image") }
+        content.readsAll = true
+        try await scene.backUp(content, to: target)
+        try await scene.expectRestore(backup)
+    }
+
+    @Test("a target has one owner, until another pool takes it over")
+    func hasOwner() async throws {
+        let scene = try Scene()
+        var owners: [UInt64] = []
+
+        for (pool, takesOver) in [(1, false), (2, false), (2, true), (1, false)] as [(UInt64, Bool)] {
+            owners.append(try await scene.store.claim(scene.target, for: UniqueIdentifier(high: pool, low: 0), takesOver: takesOver).high)
+        }
+
+        #expect(owners == [1, 1, 2, 2])
     }
 
     @Test("forget deletes only the named backups, and a wrong clock does not change their order")
@@ -180,7 +218,7 @@ struct ViewTests {
         #expect(await result == .local)
         #expect(try await scene.list() == [])
         let backup = try await scene.backUp(content).backup
-        try await scene.store.unlock(scene.target, all: false)
+        try await scene.store.unlock(scene.target)
         try await scene.store.prune(scene.target)
         try scene.shell("tr '\\0' '\\1' < /dev/zero | head -c 12M > image")
         try await scene.expectRestore(backup)

@@ -54,6 +54,9 @@ struct ServerTargetTests {
         #expect(target.hostKeys == [try scene.shell("cut -d ' ' -f 1,2 host.pub")])
         #expect(try await scene.store.open(target, mayCreate: true).isNew)
         try scene.shell("test -f new/config")
+        for pool in [Scene.machine, UniqueIdentifier(high: 3, low: 4)] {
+            #expect(try await scene.store.claim(target, for: pool, takesOver: true) == pool)
+        }
 
         target.address = "sftp://root@127.0.0.1:\(server.port)\(scene.folder)/small/target"
         let backup = try await scene.backUpOnePiece(to: target)
@@ -127,6 +130,9 @@ struct ServerTargetTests {
         #expect(try await scene.store.open(plain, mayCreate: true).objectLock == nil)
         #expect(try await scene.store.extendLocks(plain) == nil)
         #expect(try await scene.store.open(target, mayCreate: false).objectLock == ObjectLock(days: 1, isStrict: true))
+        for pool in [Scene.machine, UniqueIdentifier(high: 3, low: 4)] {
+            #expect(try await scene.store.claim(target, for: pool, takesOver: true) == pool)
+        }
         let old = try await scene.backUpOnePiece(to: target)
         let backup = try await scene.backUpOnePiece(to: target)
         try await scene.store.forget([old.id], in: target)

@@ -80,7 +80,7 @@ struct RestoreTests {
         // The machines of the demonstration have no real disks.
         try scene.eventually("the restarted agents") { try ovm.run("vm stop --all --force --yes").status == 0 }
         try ovm("vm rm --all --yes")
-        try ovm("backup target add vault \(target) --key-file \(key)")
+        try ovm("backup target add vault \(target) --key-file \(key) --take-over")
         return (pool, ovm)
     }
 
@@ -239,7 +239,7 @@ struct RestoreTests {
         #expect(try shown == [false, true] && user.run("backup run thief").status == 1)
     }
 
-    @Test("a damaged backup fails its restore, and leaves the machine as it was")
+    @Test("a damaged backup fails its restore, and leaves the machine as it was; the pool heals it, and notices its loss")
     func refusesDamage() throws {
         let (pool, ovm) = try pool()
         defer { withExtendedLifetime(pool) {} }
@@ -258,6 +258,17 @@ struct RestoreTests {
 
         try scene.eventually("the removal of the disk") { try ovm.names("disk ls") == ["web-disk1"] }
         #expect(try ovm.disks(of: "web") == saved)
+        func states() throws -> [String]? {
+            (try ovm.object("backup ls")["backups"] as? [[String: Any]])?.compactMap { $0["state"] as? String }
+        }
+        try ovm("backup run web")
+        #expect(try states() == ["damaged", "unverified"])
+        try ovm("backup target check vault --read-all")
+        #expect(try states() == ["verified", "verified"])
+
+        try FileManager.default.removeItem(atPath: "\(target)/snapshots/\(backup)")
+        #expect(try ovm.run("backup target check vault").status == 1 && ovm("backup target ls -o json").contains("backups-are-lost"))
+        try ovm("backup target check vault --accept-loss")
     }
 
     @Test("a plan and an operator test a backup, and nothing is left")

@@ -44,6 +44,18 @@ import Testing
             return scene.report(task, result ?? .done(findings), by: table.job(task)?.server, attempt: table.job(task)?.attempt)
         }
 
+        @discardableResult
+        mutating func report(_ fill: (inout TargetReport) -> Void) -> CommandOutcome {
+            var report = TargetReport()
+            fill(&report)
+            return scene.apply(.backup(.report(report, target: name)), by: .server(PoolScene.one))
+        }
+
+        func lastGood(of id: VirtualMachineID) throws -> String? {
+            let view = PoolView(scene.state, seenBy: .everything)
+            return view.backupStandings(of: try #require(view.machine(id)), at: .zero).first?.result?.good?.backup
+        }
+
         func alerts(afterHours hours: Int) -> [String] {
             let time = scene.state.poolTime + .seconds(hours * 3_600)
             let findings = AlertCauses(scene.state, at: time).ofPool(lackOfRoom: nil, authorityEnd: time + .seconds(86_400 * 999))
@@ -153,7 +165,7 @@ import Testing
         #expect(pool.table.job(task)?.server == server && pool.table.job(task)?.attempt == 1)
         pool.scene.open(server)
 
-        #expect(pool.table.job(task)?.attempt == 2 && pool.table.targets[pool.name]?.hasStaleLocks == true)
+        #expect(pool.table.job(task)?.attempt == 2)
         expectRefused(pool.scene.report(task, .cancelled, by: server, attempt: 1), .staleObservation)
     }
 
@@ -169,17 +181,75 @@ import Testing
         #expect(pool.scene.apply(.removeServer(server)) == .done(.none))
     }
 
-    @Test("the pool remembers that a cancelled backup may have left a lock, until a job has had the lock")
-    func remembersLocks() throws {
+    @Test("a check leaves a silent server unless it writes, and may not write afterwards", arguments: [true, false])
+    func movesCheck(isWriting: Bool) throws {
         var pool = try Pool()
-        let task = try pool.backUp(try pool.scene.createMachine("web"))
-        pool.scene.apply(.cancelTask(task))
-        pool.end(task, .cancelled)
+        let task = try pool.scene.task(pool.scene.apply(.backup(.begin(.check(readsAll: false), target: pool.name))))
+        let server = try #require(pool.table.job(task)?.server)
+        var wish = TargetReport()
+        wish.job = task
+        wish.attempt = 1
+        wish.beginsWriting = true
+        if isWriting { pool.report { $0 = wish } }
 
-        for (work, isRemembered) in [(BackupWork.expire, true), (.check(readsAll: false), false)] {
-            pool.end(try pool.scene.task(pool.scene.apply(.backup(.begin(work, target: pool.name)), by: .master(PoolScene.one))))
-            #expect(pool.table.targets[pool.name]?.hasStaleLocks == isRemembered)
+        pool.scene.reach(server, false)
+        let answer = pool.report { $0 = wish }
+
+        #expect((pool.table.job(task)?.server == server) == isWriting)
+        #expect((answer == .done(.none)) == isWriting)
+    }
+
+    @Test("a missing backup is a loss until somebody accepts that, unless the pool has released it", arguments: [true, false])
+    func findsLoss(isReleased: Bool) throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        pool.end(try pool.backUp(machine))
+        if isReleased { pool.report { $0.released = [BackupKey(1)] } }
+        let ledger = try #require(pool.table.targets[pool.name]?.ledger)
+
+        pool.report { $0 = ledger.differences(from: [], adopts: false) }
+
+        #expect(try pool.lastGood(of: machine) == nil)
+        #expect(pool.table.targets[pool.name]?.mayExpire == isReleased)
+        #expect(pool.alerts(afterHours: 0).isEmpty == isReleased)
+        pool.scene.apply(.backup(.acceptLoss(pool.name, readsAll: false)))
+        #expect(try pool.lastGood(of: machine) == nil && pool.alerts(afterHours: 0).isEmpty)
+    }
+
+    @Test("damage to one backup puts all in doubt, until a check has read all data")
+    func findsDamage() throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        for _ in 1...2 { pool.end(try pool.backUp(machine)) }
+
+        pool.report { $0.damaged = [BackupKey(1)] }
+        pool.report { $0.checked = .quarter }
+        let next = try pool.backUp(machine)
+
+        #expect(try pool.lastGood(of: machine) == nil)
+        #expect(pool.scene.state.tasks[next]?.cause == .backupWaitsForCheck)
+        pool.beginDue()
+        #expect(pool.table.jobs.last?.work == .check(readsAll: true))
+        pool.report {
+            $0.checked = .all
+            $0.damaged = [BackupKey(1)]
         }
+        let ledger = try #require(pool.table.targets[pool.name]?.ledger)
+        #expect(try pool.lastGood(of: machine) == "2")
+        #expect(ledger["1"]?.isDamaged == true && ledger["2"]?.verifiedAt != nil)
+    }
+
+    @Test("a former owner begins no more jobs")
+    func yieldsTarget() throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        let cause = Message.backupTargetTakenOver(name: pool.name)
+
+        pool.end(try pool.backUp(machine), .failed(cause: cause))
+        pool.beginDue(after: .seconds(30 * 86_400))
+
+        expectRefused(pool.scene.apply(.backup(.backUp(.numbered(machine), target: nil, freezes: false))), .backupConflict)
+        #expect(pool.table.jobs.isEmpty && pool.alerts(afterHours: 0) == ["alert-backup-target-fails"])
     }
 
     @Test("a failed backup is tried three times, deletes nothing, and raises the alert when the last good one is too old")

@@ -32,19 +32,28 @@ struct BackupRoundTripTests {
         found.added = Mebibytes(2)
         found.reading = .unsupported
         found.isFrozen = true
+        found.holes = [4..<12]
         findings.backup = found
         let run = BackupRun(plan: name, slot: 7)
+        var facts = TargetReport()
+        facts.found = [1, 2, 3].map { BackupKey($0) }
+        facts.missing = [BackupKey(1)]
+        facts.damaged = [BackupKey(2)]
+        facts.released = [BackupKey(3)]
+        facts.checked = .all
         let commands: [BackupCommand] = [
             .putTarget(BackupTargetDefinition(name: name, access: access, identity: id, lockDays: 3), isNew: true),
             .putPlan(plan, isNew: true), .runPlan(name, minute: 7), .putPlan(tagged, isNew: false),
             .backUp(.numbered(machine), target: name, freezes: true), .begin(.check(readsAll: true), target: name),
             .forget([id], target: name, owners: ObjectOwners(owner: AccountID(1), group: nil)), .begin(.expire, target: name),
             .begin(.savePool(run), target: name), .begin(.backUp(machine, run: run, freezes: true), target: name), .removeTarget(name),
+            .acceptLoss(name, readsAll: true), .report(facts, target: name),
         ]
         let report = PoolCommand.storageReported(TaskID(1), server: ServerID(1), session: SessionNumber(1), attempt: 1, .done(findings))
 
         for command in commands.map(PoolCommand.backup) + [report] {
-            let entry = PoolEntry(command: command, principal: .root(ServerID(1)), proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
+            let principal: Principal = if case .backup(.report) = command { .server(ServerID(1)) } else { .root(ServerID(1)) }
+            let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
             #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
             _ = state.apply(entry, at: state.appliedIndex.next)

@@ -73,7 +73,7 @@ struct BackupRun {
 
     /// Nil if all pieces must be read. A damaged parent must not prevent new backups.
     private func parent(_ newest: StoredBackup?) throws(BackupError) -> Parent? {
-        guard let newest, !content.disks.isEmpty else { return nil }
+        guard let newest, !content.readsAll, !content.disks.isEmpty else { return nil }
         let old: Manifest
         do { old = try restic.manifest(of: newest.id) } catch {
             guard [.damaged, .notFound, .other].contains(error.kind) else { throw error }

@@ -51,6 +51,16 @@ package final class ResticStore: BackupStorePort {
         }
     }
 
+    package func salvage(
+        _ source: BackupSource, in target: BackupAccess, into path: String, progress: @escaping @Sendable (Int) -> Void
+    ) async throws(BackupError) -> [Int] {
+        try await run(on: target) { (restic) throws(BackupError) in
+            let destination = try RestoreDestination(path: path, bytes: source.bytes, isZeroed: true, call: restic.call)
+            let salvage = DiskSalvage(name: source.disk, backup: source.backup, restic: restic, destination: destination)
+            return try salvage.run(ProgressReport(progress))
+        }
+    }
+
     package func forget(_ backups: [String], in target: BackupAccess) async throws(BackupError) {
         try await run(on: target) { (restic) throws(BackupError) in try restic.forget(backups) }
     }
@@ -59,12 +69,24 @@ package final class ResticStore: BackupStorePort {
         try await run(on: target) { (restic) throws(BackupError) in try restic.prune() }
     }
 
-    package func check(_ target: BackupAccess, part: (number: Int, count: Int)?) async throws(BackupError) {
-        try await run(on: target) { (restic) throws(BackupError) in try restic.check(part: part) }
+    package func check(_ target: BackupAccess, part: (number: Int, count: Int)) async throws(BackupError) -> TargetDamage? {
+        try await run(on: target) { (restic) throws(BackupError) in try TargetRepair(restic).check(part: part) }
     }
 
-    package func unlock(_ target: BackupAccess, all: Bool) async throws(BackupError) {
-        try await run(on: target) { (restic) throws(BackupError) in try restic.run(["unlock"] + (all ? ["--remove-all"] : [])) }
+    package func repair(_ damage: TargetDamage, in target: BackupAccess) async throws(BackupError) {
+        try await run(on: target) { (restic) throws(BackupError) in try TargetRepair(restic).repair(packs: damage.packs) }
+    }
+
+    package func incompleteBackups(in target: BackupAccess) async throws(BackupError) -> [String] {
+        try await run(on: target) { (restic) throws(BackupError) in try TargetRepair(restic).incompleteBackups() }
+    }
+
+    package func claim(_ target: BackupAccess, for pool: PoolID, takesOver: Bool) async throws(BackupError) -> PoolID {
+        try await run(on: target) { (restic) throws(BackupError) in try OwnerMark(restic: restic).claim(for: pool, takesOver: takesOver) }
+    }
+
+    package func unlock(_ target: BackupAccess) async throws(BackupError) {
+        try await run(on: target) { (restic) throws(BackupError) in try restic.run(["unlock"]) }
     }
 
     package func extendLocks(_ target: BackupAccess) async throws(BackupError) -> ObjectLock? {

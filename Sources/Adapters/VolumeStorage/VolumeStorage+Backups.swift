@@ -1,17 +1,23 @@
 import AgentPorts
 import PoolModel
+import Synchronization
 
 extension VolumeStorage {
     /// Makes a volume from a disk or file of a backup. The volume has the exact length of the original.
     func fetch(_ work: Work, _ source: BackupSource, _ target: BackupAccess) async throws(StorageStop) -> StorageFindings {
         guard let backups else { throw .other("This agent cannot read backups. Report this as a bug in ovm.") }
-        return try await make(work, size: .zero) { () throws(StorageStop) in
+        let lost = LostPieces()
+        var findings = try await make(work, size: .zero) { () throws(StorageStop) in
             let draft = try await threads.run { (_) throws(StorageStop) in
                 try work.engine.requireSpace(for: 0)
                 return try work.engine.makeDraft(work.file, as: work.attempt, bytes: source.bytes, sharing: nil).file.path
             }
             try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
                 do throws(BackupError) {
+                    if source.allowsHoles {
+                        let pieces = try await backups.salvage(source, in: target, into: draft, progress: work.progress)
+                        return lost.numbers.withLock { $0 = pieces }
+                    }
                     try await backups.restore(
                         disk: source.disk, bytes: source.bytes, of: source.backup, in: target, into: draft, isZeroed: true,
                         progress: work.progress)
@@ -19,20 +25,30 @@ extension VolumeStorage {
             }
             return nil
         }
+        if let pieces = lost.numbers.withLock({ $0 }) {
+            let size = Int(BackupImage.pieceBytes >> 20)
+            findings.backup = BackupFindings(holes: pieces.map { $0 * size }.map { $0..<min($0 + size, source.size.count) })
+        }
+        return findings
     }
+}
+
+private final class LostPieces: Sendable {
+    let numbers = Mutex<[Int]?>(nil)
 }
 
 extension VolumeError {
     /// Users read this text. So it lacks the words of restic, which can name the address of the target.
     fileprivate init(_ error: BackupError, reading source: BackupSource) {
         let (disk, server) = ("\(source.disk) of the backup \(source.backup.prefix(8))", SystemText.thisServer)
-        let whole = error.kind == .damaged ? " --read-all" : ""
-        let check = "An administrator can check the target with `ovm backup target check \(source.target)\(whole)`."
+        let check = "An administrator can check the target with `ovm backup target check \(source.target)`."
         switch error.kind {
         case .destinationFull:
             self.init(.full, "The repository has no space left for \(disk). Free some space, or restore into another repository.")
         case .damaged:
-            self.init(.other, "A piece of \(disk) is missing or damaged. Restore another backup (`ovm backup ls`). \(check)")
+            let rest = "`ovm backup restore \(source.backup.prefix(8)) --allow-holes`"
+            self.init(.other, "A piece of \(disk) is missing or damaged. Restore another backup, or the rest of this one: \(rest).")
+            blamesBackup = true
         case .notFound: self.init(.other, "The target no longer has \(disk). Choose another backup from `ovm backup ls`.")
         case .unreachable, .noRepository:
             self.init(.other, "\(server) cannot reach the backup target \"\(source.target)\". Try again when the target is back. \(check)")

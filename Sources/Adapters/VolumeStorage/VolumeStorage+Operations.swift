@@ -20,6 +20,7 @@ extension VolumeStorage {
         do throws(StorageStop) { return .done(try await carryOut(operation, attempt, progress)) } catch {
             switch error {
             case .cancelled: return .cancelled
+            case .failed(let failure) where failure.blamesBackup: return .failed(cause: .backupUnreadable(cause: failure.message))
             case .failed(let failure): return .failed(cause: .foreign(failure.message))
             }
         }

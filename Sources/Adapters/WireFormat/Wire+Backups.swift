@@ -36,6 +36,12 @@ extension WireBackupCommand {
         case .forget(let backups, let name, let known):
             (forget, target) = (.with { $0.ids = backups }, name.text)
             if let known { owners = WireOwners(known) }
+        case .report(let facts, let name):
+            report = WireTargetReport(facts)
+            target = name.text
+        case .acceptLoss(let name, let readsAll):
+            acceptLoss = readsAll
+            target = name.text
         }
     }
 
@@ -53,6 +59,8 @@ extension WireBackupCommand {
         case .forget(let wire):
             return .forget(
                 try WireField.backups(wire.ids), target: try WireField.backupName(target), owners: hasOwners ? owners.model : nil)
+        case .report(let wire): return .report(try wire.model(), target: try WireField.backupName(target))
+        case .acceptLoss(let readsAll): return .acceptLoss(try WireField.backupName(target), readsAll: readsAll)
         case nil: throw .unknown("backup.kind")
         }
     }
@@ -74,6 +82,7 @@ extension WireBackupTargetDefinition {
         privateKey = access.privateKey
         hostKeys = access.hostKeys
         compresses = access.compresses
+        isReadOnly = definition.isReadOnly
     }
 
     fileprivate func model() throws(WireError) -> BackupTargetDefinition {
@@ -85,7 +94,10 @@ extension WireBackupTargetDefinition {
         access.privateKey = privateKey
         access.hostKeys = hostKeys
         access.compresses = compresses
-        return BackupTargetDefinition(name: try WireField.backupName(name), access: access, identity: identity, lockDays: Int(lockDays))
+        var definition = BackupTargetDefinition(
+            name: try WireField.backupName(name), access: access, identity: identity, lockDays: Int(lockDays))
+        definition.isReadOnly = isReadOnly
+        return definition
     }
 }
 
@@ -171,6 +183,12 @@ extension WireBackupFindings {
         backup = found.backup
         reading = found.reading.rawValue
         isFrozen = found.isFrozen
+        holes = found.holes.map { hole in
+            .with {
+                $0.start = UInt32(clamping: hole.lowerBound)
+                $0.length = UInt32(clamping: hole.count)
+            }
+        }
         (readMebibytes, addedMebibytes) = (Int64(found.read.count), Int64(found.added.count))
         (deleted, lockDays) = (Int32(clamping: found.deleted), Int32(clamping: found.lockDays))
     }
@@ -180,6 +198,11 @@ extension WireBackupFindings {
         var found = BackupFindings()
         found.reading = way
         found.isFrozen = isFrozen
+        guard holes.count <= BackupFindings.mostHoles else { throw .outOfRange("backup.holes") }
+        for hole in holes {
+            let start = Int(hole.start)
+            found.holes.append(start..<start + Int(hole.length))
+        }
         found.deleted = Int(deleted)
         found.lockDays = Int(lockDays)
         found.backup = try WireField.backups(backup.isEmpty ? [] : [backup]).first ?? ""
@@ -199,7 +222,11 @@ extension WireBackupState {
                 $0.rejected = target.rejected
                 ($0.checkedAt, $0.checkFailure) = (target.checkedAt.milliseconds, WireMessage(target.checkFailure))
                 ($0.expiredAt, $0.expiryFailure) = (target.expiredAt.milliseconds, WireMessage(target.expiryFailure))
-                ($0.isExpiryDue, $0.mayBeLocked) = (target.isExpiryDue, target.hasStaleLocks)
+                $0.isExpiryDue = target.isExpiryDue
+                $0.isTakenOver = target.isTakenOver
+                $0.isSuspect = target.isSuspect
+                $0.isCheckDue = target.isCheckDue
+                $0.ledger = target.ledger.records.sorted { $0.key < $1.key }.map { WireBackupRecord($0.key, $0.value) }
             }
         }
         plans = table.plansInOrder.map { plan in
@@ -217,6 +244,9 @@ extension WireBackupState {
                 $0.server = job.server?.number ?? 0
                 $0.session = job.session.number
                 $0.attempt = Int32(job.attempt)
+                $0.isWriting = job.isWriting
+                $0.isAbandoned = job.isAbandoned
+                if let since = job.silentSince { $0.silentSince = since.milliseconds }
                 ($0.basis, $0.stop) = (job.basis, job.stop?.rawValue ?? "")
             }
         }
@@ -240,7 +270,11 @@ extension WireBackupState {
             (target.checks, target.rejected) = (try WireField.amount(wire.checks, "backup.checks"), try WireField.backups(wire.rejected))
             (target.checkFailure, target.expiryFailure) = (try wire.checkFailure.model(), try wire.expiryFailure.model())
             target.expiredAt = PoolTime(milliseconds: wire.expiredAt)
-            (target.isExpiryDue, target.hasStaleLocks) = (wire.isExpiryDue, wire.mayBeLocked)
+            target.isExpiryDue = wire.isExpiryDue
+            target.isTakenOver = wire.isTakenOver
+            target.isSuspect = wire.isSuspect
+            target.isCheckDue = wire.isCheckDue
+            target.ledger = BackupLedger(Dictionary(wire.ledger.map { (BackupKey($0.key), $0.model) }) { first, _ in first })
             return target
         }
         let plans = try plans.converted { (wire) throws(WireError) in
@@ -255,6 +289,9 @@ extension WireBackupState {
             (job.server, job.session) = (wire.server == 0 ? nil : ServerID(wire.server), SessionNumber(wire.session))
             job.attempt = Int(wire.attempt)
             job.basis = wire.basis
+            job.isWriting = wire.isWriting
+            job.isAbandoned = wire.isAbandoned
+            job.silentSince = wire.hasSilentSince ? PoolTime(milliseconds: wire.silentSince) : nil
             job.stop = BackupJob.Stop(rawValue: wire.stop)
             return job
         }
@@ -268,5 +305,58 @@ extension WireBackupState {
             return result
         }
         return BackupTable(targets: targets, plans: plans, jobs: jobs, results: results)
+    }
+}
+
+extension WireTargetReport {
+    fileprivate init(_ report: TargetReport) {
+        self.init()
+        if let task = report.job { job = task.number }
+        attempt = Int32(clamping: report.attempt)
+        checked = report.checked?.rawValue ?? ""
+        beginsWriting = report.beginsWriting
+        isSuspect = report.isSuspect
+        released = report.released.map(\.number)
+        found = report.found.map(\.number)
+        missing = report.missing.map(\.number)
+        damaged = report.damaged.map(\.number)
+    }
+
+    fileprivate func model() throws(WireError) -> TargetReport {
+        guard [released, found, missing, damaged].allSatisfy({ $0.count <= BackupLedger.limit }) else { throw .outOfRange("target_report") }
+        var report = TargetReport()
+        report.job = hasJob ? TaskID(job) : nil
+        report.attempt = Int(attempt)
+        report.checked = TargetReport.Extent(rawValue: checked)
+        report.beginsWriting = beginsWriting
+        report.isSuspect = isSuspect
+        report.released = released.map { BackupKey($0) }
+        report.found = found.map { BackupKey($0) }
+        report.missing = missing.map { BackupKey($0) }
+        report.damaged = damaged.map { BackupKey($0) }
+        return report
+    }
+}
+
+extension WireBackupRecord {
+    fileprivate init(_ backup: BackupKey, _ record: BackupLedger.Record) {
+        self.init()
+        key = backup.number
+        addedAt = record.addedAt.number
+        if let time = record.verifiedAt { verifiedAt = time.milliseconds }
+        quarters = UInt32(clamping: record.quarters)
+        isDamaged = record.isDamaged
+        isLost = record.isLost
+        isReleased = record.isReleased
+    }
+
+    fileprivate var model: BackupLedger.Record {
+        var record = BackupLedger.Record(addedAt: LogIndex(addedAt))
+        record.verifiedAt = hasVerifiedAt ? PoolTime(milliseconds: verifiedAt) : nil
+        record.quarters = Int(quarters)
+        record.isDamaged = isDamaged
+        record.isLost = isLost
+        record.isReleased = isReleased
+        return record
     }
 }

@@ -8,11 +8,14 @@ extension WireBackupSource {
         backup = source.backup
         disk = source.disk
         bytes = source.bytes
+        allowsHoles = source.allowsHoles
     }
 
     func model() throws(WireError) -> BackupSource {
         guard let name = BackupName(target) else { throw .outOfRange("backup_source.target") }
-        return BackupSource(target: name, backup: backup, disk: disk, bytes: bytes)
+        var source = BackupSource(target: name, backup: backup, disk: disk, bytes: bytes)
+        source.allowsHoles = allowsHoles
+        return source
     }
 }
 

@@ -44,6 +44,8 @@ struct JobOperations {
     func operation(of job: BackupJob) -> BackupOperation? {
         guard let target = state.backups.targets[job.target], let pool = state.pool else { return nil }
         var operation = BackupOperation(work: job.work, target: target, pool: pool)
+        operation.job = job.id
+        operation.attempt = job.attempt
         for plan in state.backups.plans.values where plan.definition.targets.contains(job.target) {
             operation.retention[plan.name] = plan.definition.retention
         }

@@ -15,6 +15,10 @@ package enum BackupCommand: Hashable, Sendable {
     case begin(BackupWork, target: BackupName)
     /// Deletes backups. `owners` may do that too: they are set only if all are manual backups of one machine.
     case forget([String], target: BackupName, owners: ObjectOwners?)
+    /// The findings of a server.
+    case report(TargetReport, target: BackupName)
+    /// Gives up the lost and the damaged backups of a target, and begins a check.
+    case acceptLoss(BackupName, readsAll: Bool)
 }
 
 /// The run of a plan to which a backup belongs.
@@ -79,6 +83,12 @@ package struct BackupJob: Hashable, Sendable {
     /// The digest of the machine's placement and disks at the beginning of the attempt.
     package var basis: UInt64 = 0
     package var stop: Stop?
+    /// Whether the attempt has announced a change of the target. Until then a check only reads, and has no lock.
+    package var isWriting = false
+    /// Nil while the server answers.
+    package var silentSince: PoolTime?
+    /// Whether other jobs ignore this backup, because its server was silent for too long.
+    package var isAbandoned = false
 
     package init(id: TaskID, target: BackupName, work: BackupWork) {
         self.id = id
@@ -112,8 +122,25 @@ package struct BackupFindings: Hashable, Sendable {
     package var deleted = 0
     /// The days of the object lock that a check has found.
     package var lockDays = 0
+    /// The parts of a disk that a restore could not read, in MiB.
+    package var holes: [Range<Int>] = []
+
+    package static let mostHoles = 32
 
     package init() {}
+
+    /// Records the lost parts, which are in order. If there are too many, the nearest ones are joined.
+    package init(holes parts: [Range<Int>]) {
+        let gaps = zip(parts, parts.dropFirst()).map { $1.lowerBound - $0.upperBound }.sorted(by: >)
+        let joined = gaps.dropFirst(Self.mostHoles - 1).first ?? 0
+        for part in parts {
+            if let last = holes.last, part.lowerBound - last.upperBound <= joined {
+                holes[holes.count - 1] = last.lowerBound..<part.upperBound
+            } else {
+                holes.append(part)
+            }
+        }
+    }
 
     package static func isIdentifier(_ text: String) -> Bool {
         text.utf8.count == 64 && text.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x66).contains($0) }
@@ -164,6 +191,8 @@ package struct BackupOperation: Hashable, Sendable {
     package let work: BackupWork
     package let target: BackupTarget
     package let pool: PoolSummary
+    package var job: TaskID?
+    package var attempt = 0
     /// The machine of a backup, and the names of its owners.
     package var machine: VirtualMachine?
     package var ownerName: String?

@@ -30,6 +30,10 @@ package enum BackupLimits {
     package static let retryPause = Duration.seconds(10 * 60)
     /// A job that needs a target for itself waits so long for a pause. Then it holds up new backups.
     package static let exclusiveWait = Duration.seconds(6 * 3_600)
+    /// After this time, the job of a silent server holds up no other job. restic's locks are stale after 30 minutes.
+    package static let silence = Duration.seconds(35 * 60)
+    /// A job reads the owner of its target so often.
+    package static let ownerPause = Duration.seconds(15)
     /// The backups that one request deletes, and the rejected ones that a target remembers.
     package static let identifiers = 256
     /// The backups outside plans that a user may keep of one machine.
@@ -76,6 +80,8 @@ package struct BackupTargetDefinition: Hashable, Sendable {
     package let identity: String
     /// The default retention of a bucket with object lock, in days. 0 for other targets.
     package var lockDays: Int
+    /// Whether the pool only lists and restores. Otherwise it has claimed the target.
+    package var isReadOnly = false
 
     package init(name: BackupName, access: BackupAccess, identity: String, lockDays: Int = 0) {
         self.name = name
@@ -94,7 +100,7 @@ package struct BackupTarget: Hashable, Sendable {
     package var changedAt: LogIndex
     /// The end of the last check, or the time at which the target was added.
     package var checkedAt: PoolTime
-    /// The number of good checks. It chooses the part of the data that the next one reads.
+    /// The number of complete checks. It chooses the part of the data that the next one reads.
     package var checks = 0
     /// The cause of the failure of the last check. Empty if it was good.
     package var checkFailure = Message.empty
@@ -103,8 +109,13 @@ package struct BackupTarget: Hashable, Sendable {
     package var expiryFailure = Message.empty
     /// Whether a plan has stored a backup since the retention was applied.
     package var isExpiryDue = false
-    /// Whether an interrupted job may have left a lock.
-    package var hasStaleLocks = false
+    package var ledger = BackupLedger()
+    /// Whether a job has found that another pool owns the target now.
+    package var isTakenOver = false
+    /// Whether the target has damage, and no check has found its extent yet.
+    package var isSuspect = false
+    /// Whether a check comes before the next backup, which could otherwise share damaged data.
+    package var isCheckDue = false
     /// The backups whose machine has changed while they were read. No list shows them, and the next expiry deletes them.
     package var rejected: [String] = []
 
@@ -121,7 +132,8 @@ package struct BackupTarget: Hashable, Sendable {
     /// The time between two checks. A check extends the object locks, so it must come well before their end.
     package var checkInterval: Duration {
         let days = definition.lockDays
-        return .seconds(3_600 * (checkFailure.isEmpty ? min(7 * 24, days > 0 ? days * 12 : .max) : 12))
+        if checkFailure.code == Message.backupTargetLocked.code { return BackupLimits.silence }
+        return .seconds(3_600 * (checkFailure.isEmpty && harm == nil ? min(7 * 24, days > 0 ? days * 12 : .max) : 12))
     }
 }
 

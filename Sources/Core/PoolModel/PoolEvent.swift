@@ -98,6 +98,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case backupFailed = "backup-failed"
     /// Somebody has deleted backups.
     case backupDeleted = "backup-deleted"
+    /// A restore has read all that is left of a disk. The event lists the holes.
+    case backupSalvaged = "backup-salvaged"
     case accountCreated = "account-created"
     case accountRevoked = "account-revoked"
     case accountTokenReplaced = "account-token-replaced"

@@ -6,6 +6,8 @@ package struct BackupSource: Hashable, Sendable {
     /// The name within the backup, such as `xvda`: 1 to 100 bytes.
     package let disk: String
     package let bytes: Int64
+    /// Whether pieces that cannot be read become zeros.
+    package var allowsHoles = false
 
     package init(target: BackupName, backup: String, disk: String, bytes: Int64) {
         self.target = target

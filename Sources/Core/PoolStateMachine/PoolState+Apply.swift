@@ -186,7 +186,9 @@ extension PoolState {
             _ = try serverTable.server(server, in: session)
             result = DiskMover.take(result, of: moving, &self)
         }
+        let reported = storageJobs[job]
         try storage.reportStorage(job, server, session, attempt, result, surroundings, &context)
+        if let reported { RestoreFindings.take(result, of: reported, &self) }
         if let deleted, case .done(let findings) = result, !findings.isFileKept { accountTable.addToBin(deleted, context) }
         return .none
     }

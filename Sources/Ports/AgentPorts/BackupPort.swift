@@ -17,6 +17,10 @@ package protocol BackupPort: Sendable {
     /// each target, and its answer serves until a job ends there.
     func listings() async -> [BackupListing]
 
+    /// Proposes findings about a target. Returns the target as it is afterwards, or nil if the pool has not confirmed them.
+    @discardableResult
+    func commit(_ report: TargetReport, about target: BackupName) async -> BackupTarget?
+
     /// The present offset of a time zone. Nil if this server does not know the zone.
     func minutesAheadOfUTC(in zone: String) async -> Int?
 

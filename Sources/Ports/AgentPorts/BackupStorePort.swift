@@ -11,6 +11,11 @@ package protocol BackupStorePort: Sendable {
     /// Two servers must never create the same repository at the same time.
     func open(_ target: BackupAccess, mayCreate: Bool) async throws(BackupError) -> OpenedTarget
 
+    /// Makes the pool the owner of a target that has none, and returns the owner. The caller must know that the repository is there.
+    ///
+    /// - Parameter takesOver: also replaces another owner. The call then gives that pool's jobs up to 45 seconds to end.
+    func claim(_ target: BackupAccess, for pool: PoolID, takesOver: Bool) async throws(BackupError) -> PoolID
+
     /// Returns the public keys that an SFTP server shows now, as lines of the form `ssh-ed25519 AAAA…`.
     func hostKeys(of address: String) async throws(BackupError) -> [String]
 
@@ -41,27 +46,48 @@ package protocol BackupStorePort: Sendable {
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError)
 
+    /// Restores all readable pieces of a disk into a file or device of zeros. Returns the numbers of the other pieces, in order.
+    func salvage(
+        _ source: BackupSource, in target: BackupAccess, into path: String, progress: @escaping @Sendable (Int) -> Void
+    ) async throws(BackupError) -> [Int]
+
     /// Deletes backups. Identifiers that the target does not have are ignored. Only `prune` frees their space. *Exclusive.*
     func forget(_ backups: [String], in target: BackupAccess) async throws(BackupError)
 
     /// Frees the space that no backup uses. *Exclusive.*
     func prune(_ target: BackupAccess) async throws(BackupError)
 
-    /// Checks the structure of the repository, and reads a part of its data. Throws `damaged` if it finds a fault. *Exclusive.*
+    /// Checks the structure of the repository, and reads a part of its data. Returns nil if it finds no fault.
     ///
-    /// - Parameter part: part `number` of `count` equal parts, from 1. Nil reads no data.
-    func check(_ target: BackupAccess, part: (number: Int, count: Int)?) async throws(BackupError)
+    /// - Parameter part: part `number` of `count` equal parts, from 1.
+    func check(_ target: BackupAccess, part: (number: Int, count: Int)) async throws(BackupError) -> TargetDamage?
 
-    /// Removes the locks that killed programs have left.
-    ///
-    /// - Parameter all: false removes the locks of dead programs of this server, and those older than 30 minutes. True removes all locks.
-    ///   That is safe only while no other job uses the target.
-    func unlock(_ target: BackupAccess, all: Bool) async throws(BackupError)
+    /// Keeps all data that can be read, and lets later backups store the rest again. *Exclusive.*
+    func repair(_ damage: TargetDamage, in target: BackupAccess) async throws(BackupError)
+
+    /// The backups that need data which the target's index does not have. Only a repair takes damaged data out of the index.
+    func incompleteBackups(in target: BackupAccess) async throws(BackupError) -> [String]
+
+    /// Removes the locks of dead programs of this server, and those that nobody has renewed for 30 minutes.
+    func unlock(_ target: BackupAccess) async throws(BackupError)
 
     /// Locks each object of an S3 target again for the bucket's default retention, because new backups share old objects.
     ///
     /// - Returns: nil if the target is no bucket with a default retention.
     func extendLocks(_ target: BackupAccess) async throws(BackupError) -> ObjectLock?
+}
+
+/// The faults that a check has found.
+package struct TargetDamage: Hashable, Sendable {
+    /// The identifiers of restic's data files that are missing or wrong.
+    package let packs: [String]
+    /// Whether the check has read its whole part, and all of that data was sound. Backups may still lack data.
+    package let isRestSound: Bool
+
+    package init(packs: [String], isRestSound: Bool) {
+        self.packs = packs
+        self.isRestSound = isRestSound
+    }
 }
 
 /// A target that has answered, and has accepted the key.
@@ -125,6 +151,8 @@ package struct BackupContent: Sendable {
     package var files: [String: [UInt8]]
     /// The disks of a machine, or the ISO files and templates of a pool. At most 1,000.
     package var disks: [BackupImage]
+    /// Whether all pieces are read, because the target may lack some of the former backup.
+    package var readsAll = false
 
     package init(subject: BackupSubject, time: PoolTime, files: [String: [UInt8]], disks: [BackupImage]) {
         self.subject = subject

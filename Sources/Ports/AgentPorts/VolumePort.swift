@@ -205,6 +205,8 @@ package struct VolumeError: Error, Hashable, Sendable {
 
     package let kind: Kind
     package let message: String
+    /// Whether the cause is damage in a backup.
+    package var blamesBackup = false
 
     package init(_ kind: Kind, _ message: String) {
         self.kind = kind

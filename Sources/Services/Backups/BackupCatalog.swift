@@ -27,9 +27,13 @@ actor BackupCatalog {
     init(store: any BackupStorePort, clock: any ClockPort) { (self.store, self.clock) = (store, clock) }
 
     /// Asks the targets until the task is cancelled. A question outlives its client, so the next client gets the answer of a slow target.
-    func run() async {
+    ///
+    /// - Parameter report: gets the differences between a list and the pool's ledger.
+    func run(report: @escaping @Sendable (TargetReport, BackupName) async -> Void) async {
         await withDiscardingTaskGroup { group in
-            for await target in wishes { group.addTask { await self.ask(target) } }
+            for await target in wishes {
+                group.addTask { if let differences = await self.ask(target) { await report(differences, target.name) } }
+            }
         }
     }
 
@@ -52,7 +56,7 @@ actor BackupCatalog {
         }
     }
 
-    private func ask(_ target: BackupTarget) async {
+    private func ask(_ target: BackupTarget) async -> TargetReport? {
         var entry = Entry(version: target.changedAt)
         do {
             entry.backups = try await store.list(target.access, subject: nil).map { ListedBackup($0, at: target.name) }
@@ -62,5 +66,7 @@ actor BackupCatalog {
         entry.at = clock.now().monotonic
         entries[target.name] = entry
         asked.remove(target.name)
+        let differences = target.ledger.differences(from: entry.backups.map(\.stored.id), adopts: false)
+        return entry.failure == nil && differences != TargetReport() ? differences : nil
     }
 }

@@ -37,7 +37,7 @@ package actor BackupService: BackupPort {
     /// Works until the task is cancelled.
     package func run() async {
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.catalog.run() }
+            group.addTask { await self.catalog.run { _ = await self.commit($0, about: $1) } }
             var worked = Duration.zero
             while true {
                 // A large pool needs longer for a look at all machines, and gets longer pauses.
@@ -78,9 +78,20 @@ package actor BackupService: BackupPort {
         -> StorageOperationResult
     {
         guard let state = await read()?.state else { return .cancelled }
+        let keeper = TargetKeeper(operation: operation, store: store) { await self.commit($0, about: operation.target.name) }
         return await BackupWorker(
-            operation: operation, state: state, store: store, captures: captures, clock: clock, threads: threads, progress: progress
+            operation: operation, state: state, store: store, captures: captures, clock: clock, threads: threads, progress: progress,
+            keeper: keeper
         ).perform()
+    }
+
+    package func commit(_ report: TargetReport, about target: BackupName) async -> BackupTarget? {
+        let command = PoolCommand.backup(.report(report, target: target))
+        let written = await pool?.write(command, principal: .server(server), reason: "", idempotency: nil, expected: nil)
+        guard case .outcome(.done, _)? = written?.answer,
+            case .value(let state, _)? = await pool?.read(.linearizable, { state, _ in state })
+        else { return nil }
+        return state.backups.targets[target]
     }
 
     package func access(to target: BackupName) async -> BackupAccess? { await read()?.state.backups.targets[target]?.access }

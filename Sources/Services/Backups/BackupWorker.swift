@@ -20,13 +20,14 @@ struct BackupWorker: Sendable {
     let clock: any ClockPort
     let threads: CallThreads
     let progress: @Sendable (Int) -> Void
+    let keeper: TargetKeeper
 
     private var access: BackupAccess { operation.target.access }
 
     func perform() async -> StorageOperationResult {
         var findings = StorageFindings()
         do {
-            findings.backup = try await carryOut()
+            findings.backup = try await keeper.asOwner { try await carryOut(among: $0, at: $1) }
             return .done(findings)
         } catch let error as BackupError where error.kind != .cancelled {
             return Task.isCancelled ? .cancelled : .failed(cause: error.message)
@@ -41,25 +42,26 @@ struct BackupWorker: Sendable {
         }
     }
 
-    private func carryOut() async throws -> BackupFindings {
+    private func carryOut(among listed: [StoredBackup], at target: BackupTarget) async throws -> BackupFindings {
         switch operation.work {
         case .backUp(_, _, let freezes):
             guard let machine = operation.machine else { throw Failure(cause: .machineIsGone) }
-            return try await backUp(machine, freezes: freezes)
-        case .savePool: return try await savePool()
+            return try await backUp(machine, freezes: freezes, among: listed)
+        case .savePool: return try await savePool(among: listed)
         case .expire:
-            return try await forget(try operation.expired(among: try await store.list(access, subject: nil), at: clock.now().wall))
+            if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
+            // A damaged backup must not take the place of a sound one.
+            let sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
+            return try await forget(try operation.expired(among: sound, at: clock.now().wall))
         case .forget(let backups): return try await forget(backups)
-        case .check(let readsAll): return try await check(readsAll: readsAll)
+        case .check(let readsAll): return try await keeper.check(readsAll: readsAll, progress: progress)
         }
     }
 
     // MARK: Backups
 
-    private func backUp(_ machine: VirtualMachine, freezes: Bool) async throws -> BackupFindings {
+    private func backUp(_ machine: VirtualMachine, freezes: Bool, among listed: [StoredBackup]) async throws -> BackupFindings {
         let (disks, files) = (try disks(of: machine), try SavedMachine(machine, PoolView(state, seenBy: .everything)).files())
-        // A guest should not be frozen for a target that is gone.
-        let listed = try await store.list(access, subject: operation.isLimited ? nil : machine.uuid)
         if let excess = operation.excess(among: listed, exists: { state.machines[$0] != nil }) { throw Failure(cause: excess) }
         let isFirst = !listed.contains { $0.subject.identifier == machine.uuid }
         let isRunning = machine.placement != nil
@@ -74,7 +76,7 @@ struct BackupWorker: Sendable {
         let images = zip(disks, capture.images).map { BackupImage(name: $0.device, captured: $1) }
         let receipt: BackupReceipt
         do {
-            receipt = try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images))
+            receipt = try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images), after: listed)
         } catch {
             // restic sees only a file that it cannot read. The image knows why.
             let fault = error.kind == .local ? await fault(of: capture) : nil
@@ -85,14 +87,16 @@ struct BackupWorker: Sendable {
         var findings = BackupFindings(receipt)
         let ways = capture.images.map(\.tracking)
         findings.reading = receipt.hadWrongStamps ? .trackingWrong : ways.contains(.unsupported) ? .unsupported : .changes
-        if findings.reading == .changes, ways.contains(.noBase) || isFirst { findings.reading = .noBase }
+        if findings.reading == .changes, ways.contains(.noBase) || isFirst || needsHealing(machine.uuid, listed) {
+            findings.reading = .noBase
+        }
         findings.isFrozen = capture.isFrozen
         await capture.end(receipt.hadWrongStamps ? .discardBase : .keepAsBase)
         return findings
     }
 
     /// Saves the description of the pool, with the ISO files and templates that this server sees.
-    private func savePool() async throws -> BackupFindings {
+    private func savePool(among listed: [StoredBackup]) async throws -> BackupFindings {
         let server = state.backups.jobs.first { $0.work == operation.work && $0.target == operation.target.name }?.server.flatMap {
             state.servers[$0]
         }
@@ -123,7 +127,8 @@ struct BackupWorker: Sendable {
                 labels: ListedBackup.labels(for: operation, isFrozen: false))
             let files = [SavedPool.file: try APIJSON.bytes(of: SavedPool(state))]
             try Task.checkCancellation()
-            result = .success(try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images)))
+            result = .success(
+                try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images), after: listed))
         } catch { result = .failure(error) }
         for capture in open { await capture.end(.release) }
         let receipt = try result.get()
@@ -167,39 +172,23 @@ struct BackupWorker: Sendable {
         }
     }
 
-    private func send(_ content: BackupContent) async throws(BackupError) -> BackupReceipt {
-        try await unlocking { () throws(BackupError) in try await store.backUp(content, to: access, progress: progress) }
+    private func needsHealing(_ subject: UniqueIdentifier, _ listed: [StoredBackup]) -> Bool {
+        listed.last { $0.subject.identifier == subject }.flatMap { operation.target.doubt(about: $0.id) } != nil
+    }
+
+    private func send(_ given: BackupContent, after listed: [StoredBackup]) async throws(BackupError) -> BackupReceipt {
+        var content = given
+        content.readsAll = needsHealing(content.subject.identifier, listed)
+        return try await keeper.unlocking { () throws(BackupError) in try await store.backUp(content, to: access, progress: progress) }
     }
 
     // MARK: Work on the whole target
 
-    private func forget(_ backups: [String]) async throws(BackupError) -> BackupFindings {
+    private func forget(_ backups: [String]) async throws -> BackupFindings {
         var findings = BackupFindings()
-        if !backups.isEmpty { try await unlocking { () throws(BackupError) in try await store.forget(backups, in: access) } }
+        try await keeper.forget(backups)
         findings.deleted = backups.count
         return findings
-    }
-
-    /// The locks come first, because they end with time. A damaged target is not pruned, because that could lose more.
-    private func check(readsAll: Bool) async throws(BackupError) -> BackupFindings {
-        var findings = BackupFindings()
-        findings.lockDays = try await store.extendLocks(access)?.days ?? 0
-        progress(100)
-        let part = readsAll ? (number: 1, count: 1) : (number: operation.target.checks % 4 + 1, count: 4)
-        try await unlocking { () throws(BackupError) in try await store.check(access, part: part) }
-        progress(700)
-        try await store.prune(access)
-        return findings
-    }
-
-    /// Tries once more without the locks of killed programs.
-    ///
-    /// A fresh lock of another server is removed only if the log has no other job there, and knows of an interrupted one. Otherwise the
-    /// lock may belong to another pool, or to a person.
-    private func unlocking<Value>(_ work: () async throws(BackupError) -> Value) async throws(BackupError) -> Value {
-        do { return try await work() } catch { guard error.kind == .locked else { throw error } }
-        try await store.unlock(access, all: operation.work.isExclusive && operation.target.hasStaleLocks)
-        return try await work()
     }
 }
 

@@ -32,6 +32,9 @@ package struct MachineRestore {
         self.review = review
         original = try MachineReading.parse(saved.configuration)
         volumes = try RestoredVolumes(from: source, repository: repository, state)
+        if source.allowsHoles {
+            notes.append("Pieces that cannot be read become zeros. An event lists them for each disk: `ovm event ls`.")
+        }
     }
 
     // MARK: A new machine
@@ -307,7 +310,8 @@ struct RestoredVolumes {
         guard let bytes = source.backup.disks.first(where: { $0.name == image })?.bytes else {
             throw source.damaged("It does not have the file \(APIRefusal.shown(image)).")
         }
-        let content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: bytes)
+        var content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: bytes)
+        content.allowsHoles = source.allowsHoles
         let former = formerRepository.flatMap(RepositoryName.init).flatMap(state.repository(named:)).flatMap { $0.job == nil ? $0 : nil }
         let repository = if let known = wanted ?? former ?? home { known } else { try state.repository(for: content.size) }
         func path(_ name: VolumeName) -> String { repository.place.path(of: kind.file(named: name, in: repository.place.kind)) }

@@ -8,6 +8,8 @@ package import PoolStateMachine
 /// A backup from which something is restored. Its labels and files come from outside.
 package struct RestoreSource: Sendable {
     private let listed: ListedBackup
+    /// Whether pieces that cannot be read become zeros.
+    package var allowsHoles = false
 
     package init(_ listed: ListedBackup) { self.listed = listed }
 
@@ -71,6 +73,11 @@ package struct RestoreSource: Sendable {
         }
         let bytes: [UInt8]
         do { bytes = try await backups.store.file(file, of: backup.id, in: access) } catch {
+            if error.kind == .damaged {
+                var report = TargetReport()
+                report.damaged = [BackupKey(of: backup.id)]
+                await backups.commit(report, about: target)
+            }
             throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message.withoutTargetDetail))
         }
         do { return try APIJSON.decode(type, from: Data(bytes)) } catch { throw damaged("Its file \(file) is not valid.") }

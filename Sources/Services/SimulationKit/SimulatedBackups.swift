@@ -75,6 +75,7 @@ final class SimulatedBackups {
     /// - Returns: the result after the last step.
     func advance(_ operation: BackupOperation, _ work: SimulatedStorageWork, on server: SimulatedServer) -> StorageOperationResult? {
         guard operation.target.name == Self.name else { return .done(StorageFindings()) }
+        if isDismissed(operation) { return .cancelled }
         if let sentence = conflict(on: server) { pool.violated(sentence) }
         if work.isCancelled { return .cancelled }
         if !pool.isHealing, random.happens(pool.settings.faults.storageFailureMillionths) { return .failed(cause: .backupTargetFull) }
@@ -118,9 +119,18 @@ final class SimulatedBackups {
 
     // MARK: Checks
 
+    /// Whether the log has ended this attempt of a check before it could write. The pool then refuses its wish to write.
+    private func isDismissed(_ operation: BackupOperation) -> Bool {
+        guard case .check = operation.work else { return false }
+        let job = operation.job.flatMap(pool.checks.reference.backups.job)
+        return job?.attempt != operation.attempt || job?.server == nil
+    }
+
     private func works(on server: SimulatedServer) -> [BackupWork] {
         server.storageWork.values.compactMap { work in
-            guard case .backup(let operation) = work.operation, operation.target.name == Self.name else { return nil }
+            guard case .backup(let operation) = work.operation, operation.target.name == Self.name, !isDismissed(operation) else {
+                return nil
+            }
             return operation.work
         }
     }

@@ -25,6 +25,12 @@ export const BACKUP_LOOKS = {
   good: { word: "Good", symbol: "done", tone: "good" },
   passed: { word: "Passed", symbol: "done", tone: "good" },
 };
+/** @type {Record<API.Backup["state"], Look>} */
+const STATE_LOOKS = {
+  verified: { word: "Verified", symbol: "done", tone: "good" },
+  unverified: { word: "Not yet verified", symbol: "clock", tone: "quiet" },
+  damaged: { word: "Damaged", symbol: "error", tone: "bad" },
+};
 const CONSISTENCIES = { "crash-consistent": "as after a power cut", frozen: "file systems frozen", "powered-off": "machine was off" };
 
 /** @param {API.Task} task */
@@ -78,7 +84,7 @@ function RestoreDialog({ backup, onBegun, onClose }) {
   const [isInPlace, setIsInPlace] = useState(false);
   const { confirm, noting, box } = useConfirmation();
   const submit = (/** @type {Form} */ form) => {
-    const choice = isInPlace ? { inPlace: true, keepDisks: form.has("keep") } : { name: form.get("name").trim() || undefined };
+    const choice = isInPlace ? { inPlace: true, keepDisks: form.has("keep") } : { name: form.get("name").trim() || undefined, allowHoles: form.has("holes") };
     return request("POST", `/backups/${part(backup.id)}/restore`, { body: { ...choice, ...ownerWish(form), confirm } }).then(onBegun, noting);
   };
   const ways = [
@@ -114,6 +120,9 @@ function RestoreDialog({ backup, onBegun, onClose }) {
           help=${backup.vm ? "Optional. By default the former name, with -restored if that is taken." : "Leave it empty to get the machine back with its name and its identity."}
         />
         <${GroupField} standard="The former one" />
+        ${backup.state === "damaged" && html`
+          <${Check} name="holes" label="Allow holes" help="Pieces that cannot be read become zeros. An event lists them." />
+        `}
       `}
       <${RepositoryField} standard="The former one" />
       ${box}
@@ -250,6 +259,7 @@ export function BackupList({ view, vm }) {
                   <${Time} at=${backup.time} />${" "}
                   ${backup.consistency && html`<span class="badge">${CONSISTENCIES[backup.consistency]}</span>`}${" "}
                   ${!backup.vm && html`<span class="badge">${backup.otherPool ? `of pool ${backup.otherPool}` : "deleted machine"}</span>`}
+                  <div><${Status} status=${STATE_LOOKS[backup.state]} /> ${backup.verifiedAt && html`<${Time} at=${backup.verifiedAt} />`}</div>
                 </td>
                 <td>${backup.plan ?? "by hand"}</td>
                 ${hasTargets && html`<td>${backup.target}</td>`}

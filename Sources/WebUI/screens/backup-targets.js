@@ -43,7 +43,26 @@ const accessIn = (form) => ({
   ...Object.fromEntries(CREDENTIALS.map((name) => [name, form.get(name) || undefined])),
   hostKeys: form.get("hostKeys")?.trim() ? form.get("hostKeys").trim().split(/\s*\n\s*/) : undefined,
   compress: form.has("compress"),
+  readOnly: form.get("use") === "read",
+  takeOver: form.get("use") === "take",
 });
+
+/** @param {{ readOnly?: boolean }} props */
+const Ownership = ({ readOnly }) => html`
+  <fieldset class="choices">
+    <legend class="hidden">Ownership</legend>
+    ${[
+      ["own", "Back up and restore", "No other pool may own the target."],
+      ["read", "Read-only", "For a drill. Another pool can own the target."],
+      ["take", "Take it over", "After a disaster. The backups of the former owner stop."],
+    ].map(([use, title, help]) => html`
+      <label key=${use}>
+        <input type="radio" name="use" value=${use} defaultChecked=${use === (readOnly ? "read" : "own")} />
+        <span>${title}<small>${help}</small></span>
+      </label>
+    `)}
+  </fieldset>
+`;
 
 /** @param {{ checked: boolean }} props */
 const Compression = ({ checked }) => html`
@@ -60,7 +79,8 @@ function RecoverySheet({ name, address, secret }) {
     `RECOVERY SHEET of the backup target ${name}`, "", `Address:  ${address}`, `Key:      ${secret}`, "",
     "Print this sheet, or store it outside the pool. Nobody can restore the backups without the key, and the pool never shows it again. " +
       "Store the credentials of an S3 or SFTP target with it.", "",
-    "To get the machines back into a new pool:", `  ovm backup target add ${name} ${address} --existing`, `  ovm pool restore --from ${name}`, "",
+    "To get the machines back into a new pool:", `  ovm backup target add ${name} ${address} --existing --read-only`, `  ovm pool restore --from ${name}`,
+    "If the former pool is lost for good:", `  ovm backup target set ${name} --take-over`, "",
     "The target is a repository of restic, and the key is its password.", "",
   ].join("\n");
   const save = () => {
@@ -106,7 +126,7 @@ function AddDialog({ onClose }) {
       </fieldset>
       ${isNew
         ? random && html`<${RecoverySheet} name=${name.trim()} address=${address.trim()} secret=${random.text} />`
-        : html`<${Field} label="Key" name="key" type="password" autocomplete="new-password" required />`}
+        : html`<${Field} label="Key" name="key" type="password" autocomplete="new-password" required /><${Ownership} />`}
     <//>
   `;
 }
@@ -126,6 +146,7 @@ function ChangeDialog({ target, onClose }) {
       <${Credentials} address=${address.trim()} isNew=${false} />
       <${Field} label="Another key" name="key" type="password" autocomplete="new-password" help="Optional. It must open the backups." />
       <${Compression} checked=${target.compress} />
+      <${Ownership} readOnly=${target.readOnly} />
     <//>
   `;
 }
@@ -136,9 +157,12 @@ const CheckDialog = ({ target, onClose }) => html`
     title=${`Check target ${target.name}`}
     action="Check"
     onClose=${onClose}
-    onSubmit=${(form) => request("POST", `/backup-targets/${part(target.name)}/check`, { body: { readAll: form.has("all") } })}>
+    onSubmit=${(form) => request("POST", `/backup-targets/${part(target.name)}/check`, { body: { readAll: form.has("all"), acceptLoss: form.has("loss") } })}>
     <p>The pool looks for damaged data, and frees unused space. No backup goes to the target meanwhile.</p>
     <${Check} name="all" label="Read all data" help="Otherwise the check reads a quarter." />
+    ${target.fault && html`
+      <${Check} name="loss" label="Accept the loss" help="The pool gives up the missing and the damaged backups, and deletes the rest of their data." />
+    `}
   <//>
 `;
 
@@ -241,7 +265,7 @@ export function Targets({ view, canAct }) {
             <${Icon} name="backup" />
             <div>
               <b>${target.name}</b>
-              <span>${target.address}${target.objectLockDays > 0 && ` · object lock for ${count(target.objectLockDays, "day")}`}</span>
+              <span>${target.address}${target.readOnly && " · read-only"}${target.objectLockDays > 0 && ` · object lock for ${count(target.objectLockDays, "day")}`}</span>
               <span>
                 ${target.plans.length ? `Plans: ${target.plans.join(", ")}` : "No plan uses it"} ·${" "}
                 ${target.checkedAt ? html`last check: <${Time} at=${target.checkedAt} />` : "not checked yet"}

@@ -13,6 +13,7 @@ private final class ListedBackups: BackupPort {
 
     func perform(_ operation: BackupOperation, progress: @escaping @Sendable (Int) -> Void) async -> StorageOperationResult { .cancelled }
     func access(to target: BackupName) async -> BackupAccess? { nil }
+    func commit(_ report: TargetReport, about target: BackupName) async -> BackupTarget? { nil }
     func listings() async -> [BackupListing] { listing.withLock { $0 } }
     func minutesAheadOfUTC(in zone: String) async -> Int? { zone == "Europe/Berlin" ? 60 : nil }
 }

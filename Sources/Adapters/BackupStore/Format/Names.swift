@@ -12,6 +12,9 @@ enum Names {
         (8...64).contains(text.utf8.count) && text.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x66).contains($0) }
     }
 
+    /// A name for a file that is not complete yet. restic ignores it.
+    static func draft() -> String { "ovm-draft-\(UInt64.random(in: 0...UInt64.max))" }
+
     static func folder(_ number: Int) -> String { padded(number, to: 6) }
     static func piece(_ index: Int) -> String { padded(index, to: 8) }
 

@@ -94,7 +94,8 @@ final class Bucket {
             """
         let file = try call.work.write("retention", body.utf8)
         let put = ["--request", "PUT", "--data-binary", "@\(file)", "--header", "Content-Type: application/xml"]
-        let answers = try send(keys.map { "/\($0)?retention=" }, body: body, put + ["--header", "Content-MD5: \(try md5(of: file))"])
+        let answers = try send(
+            keys.map { "/\($0)?retention=" }, body: Array(body.utf8), put + ["--header", "Content-MD5: \(try md5(of: file))"])
         for (key, answer) in zip(keys, answers) where answer.status != 200 && answer.status != 404 {
             // An object whose lock lasts longer is safe too.
             let present = try get("/\(key)?retention=").all("RetainUntilDate").first ?? ""
@@ -113,28 +114,55 @@ final class Bucket {
     }
 
     private func get(_ path: String) throws(BackupError) -> Answer {
-        let answer = try send([path], body: "", [])[0]
+        let answer = try send([path], body: [], [])[0]
         // The server names its region when it refuses a signature for another one.
         guard answer.status == 400, let named = answer.all("Region").first, named != region, Names.isFileName(named) else { return answer }
         region = named
-        return try send([path], body: "", [])[0]
+        return try send([path], body: [], [])[0]
     }
 
     /// Sends the same request for each path, on one connection. Returns one answer for each.
-    private func send(_ paths: [String], body: String, _ extra: [String]) throws(BackupError) -> [Answer] {
+    private func send(_ paths: [String], body: [UInt8], _ extra: [String], seconds: Int = 40) throws(BackupError) -> [Answer] {
         let settings = "user = \"\(credentials)\"\n" + paths.map { "url = \"\(address)\($0)\"\n" }.joined()
         let words = [
             "curl", "--disable", "--config", try call.work.write("curl", settings.utf8), "--silent", "--show-error", "--globoff",
-            "--fail-early", "--connect-timeout", "20", "--max-time", "40", "--aws-sigv4", "aws:amz:\(region):s3",
-            "--header", "x-amz-content-sha256: \(SHA256Digest(of: Array(body.utf8)))", "--write-out", "\u{1}%{http_code}\u{1}",
+            "--fail-early", "--connect-timeout", "20", "--max-time", "\(seconds)", "--aws-sigv4", "aws:amz:\(region):s3",
+            "--header", "x-amz-content-sha256: \(SHA256Digest(of: body))", "--write-out", "\u{1}%{http_code}\u{1}",
         ]
         var program = WatchedProgram(words + options + extra, call)
         // curl has its own limit for each request, and its small requests would not count as progress.
-        program.stallLimit = .seconds(60 * paths.count)
+        program.stallLimit = .seconds((seconds + 20) * paths.count)
         let (end, bytes) = try program.output(limit: Self.answerBytes)
         guard end.isSuccess else { throw Faults.error(in: end.errors) }
         let parts = bytes.split(separator: 1, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
         guard parts.count == 2 * paths.count + 1 else { throw BackupError(.other, "the server does not answer like S3") }
         return paths.indices.map { Answer(status: Int(parts[2 * $0 + 1]) ?? 0, body: parts[2 * $0]) }
+    }
+}
+
+extension Bucket: TargetFiles {
+    private static let transferSeconds = 900
+
+    func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
+        // The list also finds the region.
+        let page = try get("?list-type=2&prefix=\(Names.escaped(prefix + name))")
+        guard page.status == 200 else { throw page.error("s3:ListBucket") }
+        guard page.all("Key").contains(prefix + name) else { return nil }
+        try transfer(name, "s3:GetObject", ["--output", try call.work.write("download", []), "--max-filesize", "\(limit)"])
+        return try FolderFiles(folder: call.work.path, call: call).read("download", limit: limit)
+    }
+
+    func write(_ name: String, _ bytes: [UInt8]) throws(BackupError) {
+        let file = try call.work.write("upload", bytes)
+        let headers = ["--header", "Content-Type: application/octet-stream", "--header", "Content-MD5: \(try md5(of: file))"]
+        try transfer(name, "s3:PutObject", body: bytes, ["--request", "PUT", "--data-binary", "@\(file)"] + headers)
+    }
+
+    /// With object lock, this only hides the version.
+    func remove(_ name: String) throws(BackupError) { try transfer(name, "s3:DeleteObject", ["--request", "DELETE"]) }
+
+    private func transfer(_ name: String, _ action: String, body: [UInt8] = [], _ extra: [String]) throws(BackupError) {
+        let answer = try send(["/\(prefix)\(name)"], body: body, extra, seconds: Self.transferSeconds)[0]
+        guard (200..<300).contains(answer.status) else { throw answer.error(action) }
     }
 }

@@ -15,7 +15,8 @@ struct Restic {
     let bucket: Bucket?
     /// Nil unless the target is a folder.
     private let folder: String?
-    private let options: [String]
+    let files: any TargetFiles
+    private var options: [String]
     private let variables: [String]
 
     init(_ target: BackupAccess, _ call: StoreCall) throws(BackupError) {
@@ -32,7 +33,9 @@ struct Restic {
         switch address {
         case .folder:
             do { try SharedMounts().protect(address.text) } catch { throw BackupError(.unfit, error.message) }
-        case .sftp(let user, let host, let port, _):
+            files = FolderFiles(folder: address.text, call: call)
+        case .sftp(let user, let host, let port, let path):
+            files = SFTPFiles(folder: path, call: call)
             options += ["-o", "sftp.command=\(try SecureShell.command(user: user, host: host, port: port, target, call.work))"]
         case .s3(let server, let name, let folder):
             // Without them, restic would look for credentials in the files and the metadata service of this server.
@@ -43,7 +46,9 @@ struct Restic {
             if !target.region.isEmpty { variables.append("AWS_DEFAULT_REGION=\(target.region)") }
             let authority = target.authority.isEmpty ? [] : ["--cacert", try call.work.write("authority", target.authority.utf8)]
             options += authority
-            bucket = Bucket(address: "\(server)/\(name)", folder: folder, options: authority, target, call)
+            let objects = Bucket(address: "\(server)/\(name)", folder: folder, options: authority, target, call)
+            bucket = objects
+            files = objects
         }
         let cache = "\(call.settings.folder)/cache"
         if call.work.freeBytes < Self.spareBytes {
@@ -57,6 +62,13 @@ struct Restic {
         self.bucket = bucket
         self.options = options
         self.variables = variables
+    }
+
+    /// The lasting cache would hide damage at the target. This one ends with the call.
+    var withEmptyCache: Restic {
+        var copy = self
+        if let position = options.firstIndex(of: "--cache-dir") { copy.options[position + 1] = call.work.path }
+        return copy
     }
 
     /// - Parameter launcher: the words of a program that ends by running restic.
@@ -89,10 +101,16 @@ struct Restic {
 
     func run(_ arguments: [String]) throws(BackupError) { try run(program(arguments)) { _ in } }
 
-    private func output(_ arguments: [String], limit: Int) throws(BackupError) -> [UInt8] {
+    func output(_ arguments: [String], limit: Int) throws(BackupError) -> [UInt8] {
         var bytes: [UInt8] = []
         try run(program(arguments)) { (part) throws(BackupError) in try bytes.append(part, limit: limit) }
         return bytes
+    }
+
+    /// - Parameter kind: `index`, `locks` or `snapshots`.
+    func identifiers(of kind: String) throws(BackupError) -> [String] {
+        let lines = try output(["list", kind, "--no-lock"], limit: Self.catalogBytes).split(separator: 0x0A)
+        return lines.map { String(decoding: $0, as: UTF8.self) }.filter(BackupFindings.isIdentifier)
     }
 
     func open(mayCreate: Bool) throws(BackupError) -> OpenedTarget {
@@ -176,12 +194,6 @@ struct Restic {
             // This only deletes whole packs, so it needs almost no space.
             try run(["prune", "--max-repack-size", "0"])
         }
-    }
-
-    func check(part: (number: Int, count: Int)?) throws(BackupError) {
-        // A check makes a cache of its own, which a killed restic would leave behind.
-        let cache = options.contains("--no-cache") ? [] : ["--cache-dir", call.work.path]
-        try run(["check"] + cache + (part.map { ["--read-data-subset", "\($0.number)/\($0.count)"] } ?? []))
     }
 }
 

@@ -3766,6 +3766,8 @@ nonisolated struct WireBackupSource: Sendable {
 
   var bytes: Int64 = 0
 
+  var allowsHoles: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -6056,6 +6058,8 @@ nonisolated struct WireBackupTargetDefinition: Sendable {
 
   var compresses: Bool = false
 
+  var isReadOnly: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -6297,6 +6301,23 @@ nonisolated struct WireBackupCommand: @unchecked Sendable {
     set {_uniqueStorage()._kind = .forget(newValue)}
   }
 
+  var report: WireTargetReport {
+    get {
+      if case .report(let v)? = _storage._kind {return v}
+      return WireTargetReport()
+    }
+    set {_uniqueStorage()._kind = .report(newValue)}
+  }
+
+  /// Whether the check reads all data.
+  var acceptLoss: Bool {
+    get {
+      if case .acceptLoss(let v)? = _storage._kind {return v}
+      return false
+    }
+    set {_uniqueStorage()._kind = .acceptLoss(newValue)}
+  }
+
   var isNew: Bool {
     get {_storage._isNew}
     set {_uniqueStorage()._isNew = newValue}
@@ -6332,12 +6353,100 @@ nonisolated struct WireBackupCommand: @unchecked Sendable {
     case backUp(String)
     case begin(WireBackupWork)
     case forget(WireBackupList)
+    case report(WireTargetReport)
+    /// Whether the check reads all data.
+    case acceptLoss(Bool)
 
   }
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireTargetReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var job: UInt64 {
+    get {_job ?? 0}
+    set {_job = newValue}
+  }
+  /// Returns true if `job` has been explicitly set.
+  var hasJob: Bool {self._job != nil}
+  /// Clears the value of `job`. Subsequent reads from it will return its default value.
+  mutating func clearJob() {self._job = nil}
+
+  var attempt: Int32 = 0
+
+  var beginsWriting: Bool = false
+
+  var released: [UInt64] = []
+
+  var found: [UInt64] = []
+
+  var missing: [UInt64] = []
+
+  var damaged: [UInt64] = []
+
+  var checked: String = String()
+
+  var isSuspect: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _job: UInt64? = nil
+}
+
+nonisolated struct WireBackupRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var key: UInt64 = 0
+
+  var addedAt: UInt64 = 0
+
+  var verifiedAt: Int64 {
+    get {_verifiedAt ?? 0}
+    set {_verifiedAt = newValue}
+  }
+  /// Returns true if `verifiedAt` has been explicitly set.
+  var hasVerifiedAt: Bool {self._verifiedAt != nil}
+  /// Clears the value of `verifiedAt`. Subsequent reads from it will return its default value.
+  mutating func clearVerifiedAt() {self._verifiedAt = nil}
+
+  var quarters: UInt32 = 0
+
+  var isDamaged: Bool = false
+
+  var isLost: Bool = false
+
+  var isReleased: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _verifiedAt: Int64? = nil
+}
+
+/// In MiB.
+nonisolated struct WireDiskHole: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var start: UInt32 = 0
+
+  var length: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireBackupFindings: Sendable {
@@ -6358,6 +6467,8 @@ nonisolated struct WireBackupFindings: Sendable {
   var deleted: Int32 = 0
 
   var lockDays: Int32 = 0
+
+  var holes: [WireDiskHole] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6426,14 +6537,29 @@ nonisolated struct WireBackupTargetState: @unchecked Sendable {
     set {_uniqueStorage()._isExpiryDue = newValue}
   }
 
-  var mayBeLocked: Bool {
-    get {_storage._mayBeLocked}
-    set {_uniqueStorage()._mayBeLocked = newValue}
-  }
-
   var rejected: [String] {
     get {_storage._rejected}
     set {_uniqueStorage()._rejected = newValue}
+  }
+
+  var ledger: [WireBackupRecord] {
+    get {_storage._ledger}
+    set {_uniqueStorage()._ledger = newValue}
+  }
+
+  var isTakenOver: Bool {
+    get {_storage._isTakenOver}
+    set {_uniqueStorage()._isTakenOver = newValue}
+  }
+
+  var isSuspect: Bool {
+    get {_storage._isSuspect}
+    set {_uniqueStorage()._isSuspect = newValue}
+  }
+
+  var isCheckDue: Bool {
+    get {_storage._isCheckDue}
+    set {_uniqueStorage()._isCheckDue = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -6511,11 +6637,25 @@ nonisolated struct WireBackupJobState: Sendable {
 
   var stop: String = String()
 
+  var isWriting: Bool = false
+
+  var silentSince: Int64 {
+    get {_silentSince ?? 0}
+    set {_silentSince = newValue}
+  }
+  /// Returns true if `silentSince` has been explicitly set.
+  var hasSilentSince: Bool {self._silentSince != nil}
+  /// Clears the value of `silentSince`. Subsequent reads from it will return its default value.
+  mutating func clearSilentSince() {self._silentSince = nil}
+
+  var isAbandoned: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _work: WireBackupWork? = nil
+  fileprivate var _silentSince: Int64? = nil
 }
 
 nonisolated struct WireBackupResultState: Sendable {
@@ -17347,7 +17487,7 @@ nonisolated extension WireVolumeRestore: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupSource"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17359,6 +17499,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 2: try { try decoder.decodeSingularStringField(value: &self.backup) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.disk) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.allowsHoles) }()
       default: break
       }
     }
@@ -17377,6 +17518,9 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.bytes != 0 {
       try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 4)
     }
+    if self.allowsHoles != false {
+      try visitor.visitSingularBoolField(value: self.allowsHoles, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17385,6 +17529,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.backup != rhs.backup {return false}
     if lhs.disk != rhs.disk {return false}
     if lhs.bytes != rhs.bytes {return false}
+    if lhs.allowsHoles != rhs.allowsHoles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -21661,7 +21806,7 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -21681,6 +21826,7 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
       case 10: try { try decoder.decodeSingularStringField(value: &self.privateKey) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.hostKeys) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.compresses) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.isReadOnly) }()
       default: break
       }
     }
@@ -21723,6 +21869,9 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
     if self.compresses != false {
       try visitor.visitSingularBoolField(value: self.compresses, fieldNumber: 12)
     }
+    if self.isReadOnly != false {
+      try visitor.visitSingularBoolField(value: self.isReadOnly, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -21739,6 +21888,7 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
     if lhs.privateKey != rhs.privateKey {return false}
     if lhs.hostKeys != rhs.hostKeys {return false}
     if lhs.compresses != rhs.compresses {return false}
+    if lhs.isReadOnly != rhs.isReadOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -22033,7 +22183,7 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0")
 
   fileprivate class _StorageClass {
     var _kind: WireBackupCommand.OneOf_Kind?
@@ -22167,6 +22317,27 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._target) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._freezes) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
+        case 13: try {
+          var v: WireTargetReport?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .report(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .report(v)
+          }
+        }()
+        case 14: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .acceptLoss(v)
+          }
+        }()
         default: break
         }
       }
@@ -22212,7 +22383,7 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
         guard case .forget(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
       }()
-      case nil: break
+      default: break
       }
       if _storage._isNew != false {
         try visitor.visitSingularBoolField(value: _storage._isNew, fieldNumber: 9)
@@ -22226,6 +22397,17 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._owners {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      switch _storage._kind {
+      case .report?: try {
+        guard case .report(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .acceptLoss?: try {
+        guard case .acceptLoss(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -22249,9 +22431,182 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
+nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TargetReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}attempt\0\u{3}begins_writing\0\u{1}released\0\u{1}found\0\u{1}missing\0\u{1}damaged\0\u{1}checked\0\u{3}is_suspect\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self._job) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.beginsWriting) }()
+      case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.released) }()
+      case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.found) }()
+      case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.missing) }()
+      case 7: try { try decoder.decodeRepeatedFixed64Field(value: &self.damaged) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.checked) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.isSuspect) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._job {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
+    } }()
+    if self.attempt != 0 {
+      try visitor.visitSingularInt32Field(value: self.attempt, fieldNumber: 2)
+    }
+    if self.beginsWriting != false {
+      try visitor.visitSingularBoolField(value: self.beginsWriting, fieldNumber: 3)
+    }
+    if !self.released.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.released, fieldNumber: 4)
+    }
+    if !self.found.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.found, fieldNumber: 5)
+    }
+    if !self.missing.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.missing, fieldNumber: 6)
+    }
+    if !self.damaged.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.damaged, fieldNumber: 7)
+    }
+    if !self.checked.isEmpty {
+      try visitor.visitSingularStringField(value: self.checked, fieldNumber: 8)
+    }
+    if self.isSuspect != false {
+      try visitor.visitSingularBoolField(value: self.isSuspect, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireTargetReport, rhs: WireTargetReport) -> Bool {
+    if lhs._job != rhs._job {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.beginsWriting != rhs.beginsWriting {return false}
+    if lhs.released != rhs.released {return false}
+    if lhs.found != rhs.found {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.damaged != rhs.damaged {return false}
+    if lhs.checked != rhs.checked {return false}
+    if lhs.isSuspect != rhs.isSuspect {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".BackupRecord"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}added_at\0\u{3}verified_at\0\u{1}quarters\0\u{3}is_damaged\0\u{3}is_lost\0\u{3}is_released\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.addedAt) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._verifiedAt) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.quarters) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isDamaged) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isLost) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isReleased) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.key != 0 {
+      try visitor.visitSingularFixed64Field(value: self.key, fieldNumber: 1)
+    }
+    if self.addedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.addedAt, fieldNumber: 2)
+    }
+    try { if let v = self._verifiedAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    if self.quarters != 0 {
+      try visitor.visitSingularUInt32Field(value: self.quarters, fieldNumber: 4)
+    }
+    if self.isDamaged != false {
+      try visitor.visitSingularBoolField(value: self.isDamaged, fieldNumber: 5)
+    }
+    if self.isLost != false {
+      try visitor.visitSingularBoolField(value: self.isLost, fieldNumber: 6)
+    }
+    if self.isReleased != false {
+      try visitor.visitSingularBoolField(value: self.isReleased, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireBackupRecord, rhs: WireBackupRecord) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.addedAt != rhs.addedAt {return false}
+    if lhs._verifiedAt != rhs._verifiedAt {return false}
+    if lhs.quarters != rhs.quarters {return false}
+    if lhs.isDamaged != rhs.isDamaged {return false}
+    if lhs.isLost != rhs.isLost {return false}
+    if lhs.isReleased != rhs.isReleased {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDiskHole: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DiskHole"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}start\0\u{1}length\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.start) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.length) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.start != 0 {
+      try visitor.visitSingularUInt32Field(value: self.start, fieldNumber: 1)
+    }
+    if self.length != 0 {
+      try visitor.visitSingularUInt32Field(value: self.length, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDiskHole, rhs: WireDiskHole) -> Bool {
+    if lhs.start != rhs.start {return false}
+    if lhs.length != rhs.length {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0\u{1}holes\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22266,6 +22621,7 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.deleted) }()
       case 7: try { try decoder.decodeSingularInt32Field(value: &self.lockDays) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.holes) }()
       default: break
       }
     }
@@ -22293,6 +22649,9 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if self.lockDays != 0 {
       try visitor.visitSingularInt32Field(value: self.lockDays, fieldNumber: 7)
     }
+    if !self.holes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.holes, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -22304,6 +22663,7 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.isFrozen != rhs.isFrozen {return false}
     if lhs.deleted != rhs.deleted {return false}
     if lhs.lockDays != rhs.lockDays {return false}
+    if lhs.holes != rhs.holes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -22311,7 +22671,7 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{3}may_be_locked\0\u{1}rejected\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0\u{c}\u{a}\u{1}")
 
   fileprivate class _StorageClass {
     var _definition: WireBackupTargetDefinition? = nil
@@ -22323,8 +22683,11 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
     var _expiredAt: Int64 = 0
     var _expiryFailure: WireMessage? = nil
     var _isExpiryDue: Bool = false
-    var _mayBeLocked: Bool = false
     var _rejected: [String] = []
+    var _ledger: [WireBackupRecord] = []
+    var _isTakenOver: Bool = false
+    var _isSuspect: Bool = false
+    var _isCheckDue: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -22344,8 +22707,11 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       _expiredAt = source._expiredAt
       _expiryFailure = source._expiryFailure
       _isExpiryDue = source._isExpiryDue
-      _mayBeLocked = source._mayBeLocked
       _rejected = source._rejected
+      _ledger = source._ledger
+      _isTakenOver = source._isTakenOver
+      _isSuspect = source._isSuspect
+      _isCheckDue = source._isCheckDue
     }
   }
 
@@ -22373,8 +22739,11 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._expiredAt) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._expiryFailure) }()
         case 9: try { try decoder.decodeSingularBoolField(value: &_storage._isExpiryDue) }()
-        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._mayBeLocked) }()
         case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._rejected) }()
+        case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._ledger) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._isTakenOver) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isSuspect) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isCheckDue) }()
         default: break
         }
       }
@@ -22414,11 +22783,20 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       if _storage._isExpiryDue != false {
         try visitor.visitSingularBoolField(value: _storage._isExpiryDue, fieldNumber: 9)
       }
-      if _storage._mayBeLocked != false {
-        try visitor.visitSingularBoolField(value: _storage._mayBeLocked, fieldNumber: 10)
-      }
       if !_storage._rejected.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._rejected, fieldNumber: 11)
+      }
+      if !_storage._ledger.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ledger, fieldNumber: 12)
+      }
+      if _storage._isTakenOver != false {
+        try visitor.visitSingularBoolField(value: _storage._isTakenOver, fieldNumber: 13)
+      }
+      if _storage._isSuspect != false {
+        try visitor.visitSingularBoolField(value: _storage._isSuspect, fieldNumber: 14)
+      }
+      if _storage._isCheckDue != false {
+        try visitor.visitSingularBoolField(value: _storage._isCheckDue, fieldNumber: 15)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -22438,8 +22816,11 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         if _storage._expiredAt != rhs_storage._expiredAt {return false}
         if _storage._expiryFailure != rhs_storage._expiryFailure {return false}
         if _storage._isExpiryDue != rhs_storage._isExpiryDue {return false}
-        if _storage._mayBeLocked != rhs_storage._mayBeLocked {return false}
         if _storage._rejected != rhs_storage._rejected {return false}
+        if _storage._ledger != rhs_storage._ledger {return false}
+        if _storage._isTakenOver != rhs_storage._isTakenOver {return false}
+        if _storage._isSuspect != rhs_storage._isSuspect {return false}
+        if _storage._isCheckDue != rhs_storage._isCheckDue {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -22542,7 +22923,7 @@ nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireBackupJobState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupJobState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}target\0\u{1}work\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}basis\0\u{1}stop\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}target\0\u{1}work\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}basis\0\u{1}stop\0\u{3}is_writing\0\u{3}silent_since\0\u{3}is_abandoned\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22558,6 +22939,9 @@ nonisolated extension WireBackupJobState: SwiftProtobuf.Message, SwiftProtobuf._
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.attempt) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.basis) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.stop) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.isWriting) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self._silentSince) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.isAbandoned) }()
       default: break
       }
     }
@@ -22592,6 +22976,15 @@ nonisolated extension WireBackupJobState: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.stop.isEmpty {
       try visitor.visitSingularStringField(value: self.stop, fieldNumber: 8)
     }
+    if self.isWriting != false {
+      try visitor.visitSingularBoolField(value: self.isWriting, fieldNumber: 9)
+    }
+    try { if let v = self._silentSince {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 10)
+    } }()
+    if self.isAbandoned != false {
+      try visitor.visitSingularBoolField(value: self.isAbandoned, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -22604,6 +22997,9 @@ nonisolated extension WireBackupJobState: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.attempt != rhs.attempt {return false}
     if lhs.basis != rhs.basis {return false}
     if lhs.stop != rhs.stop {return false}
+    if lhs.isWriting != rhs.isWriting {return false}
+    if lhs._silentSince != rhs._silentSince {return false}
+    if lhs.isAbandoned != rhs.isAbandoned {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

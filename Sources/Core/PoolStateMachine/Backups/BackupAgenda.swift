@@ -47,15 +47,20 @@ package struct BackupAgenda {
             begun.append((work, result.target))
         }
         for target in table.targetsInOrder where !table.jobs.contains(where: { $0.target == target.name && $0.work.isExclusive }) {
-            let isIdle = !running.contains { $0.target == target.name }
+            guard target.writeObstacle == nil else { continue }
+            let isIdle = !running.contains { $0.target == target.name && !$0.isAbandoned }
             // At a damaged target, the old backups may be the only ones that can be restored.
-            if target.isExpiryDue, target.checkFailure.isEmpty,
+            if target.isExpiryDue, target.checkFailure.isEmpty, !target.isCheckDue, target.mayExpire,
                 isIdle || target.expiredAt > .zero && hasPassed(Self.longestExpiryPause, since: target.expiredAt)
             {
                 begun.append((.expire, target.name))
-            } else if hasPassed(target.checkInterval, since: target.checkedAt) {
+            } else if target.isCheckDue || hasPassed(target.checkInterval, since: target.checkedAt) {
                 begun.append((.check(readsAll: false), target.name))
             }
+        }
+        // Only an entry moves the pool's time. A repeated command changes nothing else.
+        for job in table.jobs where !job.isAbandoned && job.stop != .cancelled && table.targets[job.target]?.writeObstacle == nil {
+            if let since = job.silentSince, since + BackupLimits.silence <= time { begun.append((job.work, job.target)) }
         }
         return begun.map { .begin($0.work, target: $0.target) }
     }

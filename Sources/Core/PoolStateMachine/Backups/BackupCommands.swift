@@ -19,15 +19,30 @@ enum BackupCommands {
             try state.backups.run(name, at: minute, machines, &state.context)
         case .backUp(let reference, let target, let freezes):
             let machine = try state.machines.existing(try state.machines.number(of: reference))
-            guard let name = target ?? state.backups.plans(of: machine).first?.definition.targets.first ?? state.backups.targets.keys.min()
+            let own = state.backups.targetsInOrder.first { $0.writeObstacle == nil }?.name ?? state.backups.targets.keys.min()
+            guard let name = target ?? state.backups.plans(of: machine).first?.definition.targets.first ?? own
             else { throw Refused(.backupConflict, .noBackupTarget) }
             return try begin(.backUp(machine.id, run: nil, freezes: freezes), at: name, owners: nil, &state)
         case .begin(.check(let readsAll), let target):
             // A quarter of the data may lack the damage. Its check would end the alert, and let the retention go on.
-            let hasFailed = try !state.backups.target(target).checkFailure.isEmpty
+            let known = try state.backups.target(target)
+            let hasFailed = known.isSuspect || !known.checkFailure.isEmpty
             return try begin(.check(readsAll: readsAll || hasFailed), at: target, owners: nil, &state)
         case .begin(let work, let target): return try begin(work, at: target, owners: nil, &state)
         case .forget(let backups, let target, let owners): return try begin(.forget(backups), at: target, owners: owners, &state)
+        case .report(let report, let target):
+            if let task = report.job {
+                guard var job = state.backups.job(task), job.attempt == report.attempt, job.stop == nil, job.server != nil else {
+                    throw Refused(.staleObservation, .taskWasCancelled)
+                }
+                job.isWriting = report.beginsWriting
+                state.backups.store(job)
+            }
+            state.backups.take(report, at: target, state.context)
+        case .acceptLoss(let target, let readsAll):
+            let check = try carryOut(.begin(.check(readsAll: readsAll), target: target), &state)
+            state.backups.acceptLoss(at: target, &state.context)
+            return check
         }
         return .none
     }
@@ -37,7 +52,8 @@ enum BackupCommands {
     private static func begin(_ work: BackupWork, at target: BackupName, owners: ObjectOwners?, _ state: inout PoolState) throws(Refused)
         -> CommandResult
     {
-        _ = try state.backups.target(target)
+        // The job of a plan fails instead, so that the status shows the cause.
+        if let cause = try state.backups.target(target).writeObstacle, work.run == nil { throw Refused(.backupConflict, cause) }
         // The master repeats its commands, and so may people.
         if let same = state.backups.jobs.first(where: { $0.target == target && $0.work == work && $0.stop != .cancelled }) {
             return .task(same.id)
@@ -101,15 +117,24 @@ enum BackupCommands {
         }
     }
 
-    /// A job stays with its server until the session has ended. An unreachable server may still write to the target.
+    /// An unreachable server may still write to the target. So its job holds up others until the locks of restic can tell.
     private static func watch(_ running: BackupJob, on server: Server, _ state: inout PoolState) {
         var job = running
         // If FENCED leaves a job with its server, it gives the job the session number that it uses up.
         let mayWork = server.isSessionOpen || server.lease.fence != nil && server.death == nil
         guard mayWork, server.session == job.session, !server.isRemoved else {
-            state.backups.noteInterruption(at: job.target)
             return endAttempt(of: job, &state)
         }
+        job.silentSince = server.isReachable ? nil : job.silentSince ?? state.poolTime
+        if let since = job.silentSince {
+            if case .check = job.work, !job.isWriting { return endAttempt(of: job, &state) }
+            if since + BackupLimits.silence <= state.poolTime {
+                if job.work.isExclusive { return endAttempt(of: job, &state) }
+                job.isAbandoned = true
+                job.stop = job.stop ?? .outdated
+            }
+        }
+        if job != running { state.backups.store(job) }
         if job.stop == nil, job.basis != BackupReview(state).basis(of: job.work) {
             job.stop = .outdated
             state.backups.store(job)
@@ -127,6 +152,9 @@ enum BackupCommands {
         guard ended.attempt < BackupLimits.attempts else { return end(ended, .failed(cause: .backupGivenUp(count: ended.attempt)), &state) }
         var job = ended
         (job.server, job.stop) = (nil, nil)
+        job.isWriting = false
+        job.silentSince = nil
+        job.isAbandoned = false
         state.backups.store(job)
     }
 
@@ -140,16 +168,12 @@ enum BackupCommands {
         guard job.server == id, job.attempt == attempt else {
             throw Refused(.staleObservation, .outdatedStorageReport(server: server.name, task: job.id))
         }
-        let isOutdated = job.stop == .outdated || job.basis != BackupReview(state).basis(of: job.work)
-        if isOutdated, case .done(let findings) = result, let backup = findings.backup?.backup {
+        let isOutdated = job.isAbandoned || job.stop == .outdated || job.basis != BackupReview(state).basis(of: job.work)
+        if isOutdated, case .done(let findings) = result, let backup = findings.backup?.backup, !backup.isEmpty {
             state.backups.reject(backup, at: job.target, state.context)
         }
-        switch result {
-        case .done: break
-        // That lock is not the job's own.
-        case .failed(let cause) where cause.code == Message.backupTargetLocked.code: break
-        case .failed, .cancelled: state.backups.noteInterruption(at: job.target)
-        }
+        // A prune may have deleted data that this backup has put into the index afterwards.
+        if job.isAbandoned { state.backups.requireCheck(of: job.target) }
         if isOutdated || result == .cancelled { endAttempt(of: job, &state) } else { end(job, result, &state) }
         return .none
     }

@@ -24,7 +24,11 @@ extension PoolState {
         let targets = Set(plans.flatMap(\.definition.targets) + results.map(\.target)).sorted()
         return targets.map { target in
             let own = plans.filter { $0.definition.targets.contains(target) }
-            let result = results.first { $0.target == target }
+            var result = results.first { $0.target == target }
+            if let good = result?.good, let doubt = backups.targets[target]?.doubt(about: good.backup) {
+                result?.good = nil
+                if result?.failure.isEmpty == true { result?.failure = doubt }
+            }
             let isOverdue = own.contains { time.isFar(from: result?.since ?? $0.ranAt, by: .seconds($0.definition.mostAgeHours * 3_600)) }
             let job = backups.jobs.first { $0.work.machine == machine.id && $0.target == target }
             return BackupStanding(
@@ -33,6 +37,9 @@ extension PoolState {
     }
 
     fileprivate func fault(of target: BackupTarget) -> Message? {
+        if target.definition.isReadOnly { return nil }
+        if target.isTakenOver { return target.writeObstacle }
+        if let harm = target.harm, target.checkFailure.isEmpty || target.ledger.lostCount > 0 { return harm }
         // Only the run of a plan can end these two.
         let isPlanned = backups.plans.values.contains { $0.definition.targets.contains(target.name) }
         let ofPlans = isPlanned ? [target.expiryFailure, backups.result(of: nil, at: target.name)?.failure ?? .empty] : []
@@ -87,10 +94,12 @@ extension PoolView {
         state.standings(of: machine, at: time)
     }
 
-    /// The failure of the last check, of the retention, or of the backup of the pool's description.
+    /// A take-over, lost or damaged backups, or the failure of a check, the retention or the backup of the pool's description.
     package func fault(of target: BackupTarget) -> Message? { state.fault(of: target) }
 
     package func backupTasks(at target: BackupName) -> [TaskID] { state.backups.jobs.filter { $0.target == target }.map(\.id) }
+
+    package func record(of backup: String, at target: BackupName) -> BackupLedger.Record? { state.backups.targets[target]?.ledger[backup] }
 
     package func isBeingDeleted(backup: String) -> Bool {
         state.backups.jobs.contains { if case .forget(let backups) = $0.work { backups.contains(backup) } else { false } }

@@ -17,11 +17,15 @@ struct BackupReview {
 
     /// - Parameter running: the jobs that have a server.
     func opening(for work: BackupWork, at target: BackupName, beside running: [BackupJob]) -> Opening {
-        let others = running.filter { $0.target == target }
+        if let cause = state.backups.targets[target]?.writeObstacle { return .impossible(cause) }
+        let others = running.filter { $0.target == target && !$0.isAbandoned }
         if let other = others.first(where: { work.isExclusive || $0.work.isExclusive }) {
             return .waits(.backupWaitsForTask(task: other.id))
         }
         if !work.isExclusive, let overdue = overdueJob(at: target, behind: others) { return .waits(.backupWaitsForTask(task: overdue.id)) }
+        if !work.isExclusive, state.backups.targets[target]?.isCheckDue == true, state.restoringTask(from: target) == nil {
+            return .waits(.backupWaitsForCheck)
+        }
         if work.isExclusive, let task = state.restoringTask(from: target) { return .waits(.backupWaitsForTask(task: task)) }
         guard others.count < BackupLimits.jobsOfTarget else { return .waits(.backupWaitsForPlace) }
         var (able, first) = (state.activeServers.filter { !$0.isWitness }, state.backups.targets[target]?.home)

@@ -43,6 +43,10 @@ package struct BackupTable: Hashable, Sendable {
         let machines: [VirtualMachineID?] = [nil] + slice.of(keys: results.keys.compactMap(\.self))
         part.results = Dictionary(uniqueKeysWithValues: machines.compactMap { id in results[id].map { (id, $0) } })
         for target in targets.values { part.targets[target.name]?.definition.access = target.access.withoutSecrets }
+        for target in targets.values {
+            let records = slice.of(keys: target.ledger.records.keys).compactMap { key in target.ledger.records[key].map { (key, $0) } }
+            part.targets[target.name]?.ledger = BackupLedger(Dictionary(uniqueKeysWithValues: records))
+        }
         return part
     }
 
@@ -50,7 +54,7 @@ package struct BackupTable: Hashable, Sendable {
     var inconsistency: String? {
         let named = plans.values.flatMap(\.definition.targets) + jobs.map(\.target) + results.values.joined().map(\.target)
         if !named.allSatisfy({ targets[$0] != nil }) { return "A plan, a job or a result of backups names a target that does not exist." }
-        let running = jobs.filter { $0.server != nil }
+        let running = jobs.filter { $0.server != nil && !$0.isAbandoned }
         let isShared = running.contains { job in job.work.isExclusive && running.count { $0.target == job.target } > 1 }
         return isShared ? "A job that needs a backup target for itself shares it." : nil
     }
@@ -80,6 +84,15 @@ package struct BackupTable: Hashable, Sendable {
                 throw Refused(.backupConflict, .backupTargetIsOther(name: name))
             }
         }
+        // The findings about one copy say nothing about another one.
+        let isMoved = definition.access.address != target.access.address
+        if isMoved { target.ledger.dropVerifications() }
+        if isMoved, target.harm != nil || !target.checkFailure.isEmpty { target.isCheckDue = true }
+        if target.isSuspect { target.isCheckDue = true }
+        for position in jobs.indices where isMoved || definition.isReadOnly {
+            if jobs[position].target == name, jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
+        }
+        target.isTakenOver = false
         target.definition = definition
         target.home = context.receiver
         target.changedAt = context.index
@@ -98,6 +111,39 @@ package struct BackupTable: Hashable, Sendable {
         targets[name] = nil
         changeResults { $0.removeAll { $0.target == name } }
         context.note(.backupTarget, name.text, .backupTargetChanged, .backupTargetWasRemoved(name: name))
+    }
+
+    // MARK: Findings
+
+    mutating func take(_ report: TargetReport, at name: BackupName, _ context: ApplyContext) {
+        targets[name]?.take(report, at: context.proposedAt, context.index)
+        dropResults(of: report.missing, at: name)
+    }
+
+    mutating func acceptLoss(at name: BackupName, _ context: inout ApplyContext) {
+        guard let ledger = targets[name]?.ledger else { return }
+        targets[name]?.ledger.acceptLoss()
+        dropResults(of: Array(ledger.records.keys), at: name)
+        let event = Message.backupLossAccepted(lost: ledger.lostCount, damaged: ledger.damagedCount, name: name)
+        context.note(.backupTarget, name.text, .backupTargetChanged, event)
+    }
+
+    /// Records that a restore test has read the whole backup.
+    mutating func verify(_ backup: String, _ context: ApplyContext) {
+        for name in Array(targets.keys) { targets[name]?.ledger.pass(BackupKey(of: backup), .all, at: context.proposedAt) }
+    }
+
+    mutating func requireCheck(of name: BackupName) { targets[name]?.isCheckDue = true }
+
+    /// Those of the backups that have left the ledger are no longer the last good ones.
+    private mutating func dropResults(of backups: [BackupKey], at name: BackupName) {
+        let gone = Set(backups.filter { targets[name]?.ledger.records[$0] == nil })
+        guard !gone.isEmpty else { return }
+        changeResults { list in
+            for position in list.indices where list[position].target == name {
+                if let good = list[position].good, gone.contains(BackupKey(of: good.backup)) { list[position].good = nil }
+            }
+        }
     }
 
     // MARK: Plans
@@ -189,9 +235,6 @@ package struct BackupTable: Hashable, Sendable {
         if let position = jobs.firstIndex(where: { $0.id == job.id }) { jobs[position] = job } else { jobs.append(job) }
     }
 
-    /// Notes that an attempt has not come to its end, so its programs may have been killed.
-    mutating func noteInterruption(at target: BackupName) { targets[target]?.hasStaleLocks = true }
-
     /// Hides a backup that may not show one moment, until the next expiry deletes it.
     mutating func reject(_ backup: String, at name: BackupName, _ context: ApplyContext) {
         guard var target = targets[name] else { return }
@@ -209,15 +252,21 @@ package struct BackupTable: Hashable, Sendable {
         let time = context.proposedAt
         let good: BackupFindings? = if case .done(let findings) = result { findings.backup ?? BackupFindings() } else { nil }
         let failure: Message = if case .failed(let cause) = result { cause.bounded } else { .empty }
+        if failure.code == Message.backupTargetTakenOver.code, !target.definition.isReadOnly { target.isTakenOver = true }
+        // The target itself shows these faults, for as long as they last.
+        let shown: [Message] = [.backupsAreLost, .backupsAreDamaged, .backupTargetTakenOver, .backupTargetReadOnly]
+        let lasting: Message = shown.contains { $0.code == failure.code } ? .empty : failure
         switch job.work {
         case .backUp, .savePool:
             if good != nil, job.work.run != nil { target.isExpiryDue = true }
+            if let good { target.ledger.add(BackupKey(of: good.backup), at: context.index) }
+            if failure.code == Message.backupTargetDamaged.code, !target.isSuspect { target.isCheckDue = true }
             guard hasSubject else { break }
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
         case .expire:
             target.isExpiryDue = false
             target.expiredAt = time
-            target.expiryFailure = failure
+            target.expiryFailure = lasting
             if good != nil { target.rejected = [] }
         case .forget(let backups):
             guard good != nil else { break }
@@ -229,11 +278,10 @@ package struct BackupTable: Hashable, Sendable {
         case .check:
             // A cancelled check counts too. Otherwise the master would begin the next one at once.
             target.checkedAt = time
-            if result != .cancelled { target.checkFailure = failure }
-            if let good { (target.checks, target.definition.lockDays) = (target.checks + 1, good.lockDays) }
+            if result != .cancelled { target.checkFailure = lasting }
+            target.isCheckDue = false
+            if let good { target.definition.lockDays = good.lockDays }
         }
-        // A retention that deletes nothing has not tried the lock.
-        if job.work.isExclusive, let good, job.work != .expire || good.deleted > 0 { target.hasStaleLocks = false }
         target.changedAt = context.index
         targets[job.target] = target
     }
@@ -249,7 +297,8 @@ extension BackupResult {
         }
         if !cause.isEmpty { (failure, failedAt) = (cause, time) }
         guard let position = due.firstIndex(where: { $0.run == run }) else { return }
-        due[position].failures += 1
+        // The lock of a dead server can outlast all tries.
+        due[position].failures = cause.code == Message.backupTargetLocked.code ? 1 : due[position].failures + 1
         if cause.isEmpty || due[position].failures >= BackupLimits.tries { due.remove(at: position) }
     }
 }

@@ -99,6 +99,7 @@ enum Authorisation {
         case .volume(_, .adoptFile): .administer
         case .backup(.backUp(_, nil, _)), .backup(.forget(_, _, .some)): .own
         case .backup(.begin(let work, _)): if case .check = work { .administer } else { nil }
+        case .backup(.report): nil
         case .backup: .administer
         case .network(.report): nil
         case .network: .administer
@@ -128,6 +129,7 @@ enum Authorisation {
         case .alerts(.report), .alerts(.delivered): return true
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
+        case .backup(.report): return true
         case .restore(.reportTest(_, let named, _)): return named == server
         case .maintain(.report(let named, _, _)), .network(.report(let named, _, _)): return named == server
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),

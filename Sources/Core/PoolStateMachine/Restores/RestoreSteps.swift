@@ -85,6 +85,7 @@ enum RestoreSteps {
     static func conclude(_ job: RestoreJob, _ result: PoolTaskState, cause: Message, _ state: inout PoolState) {
         if case .test(let id, let backup, _) = job.purpose, result != .cancelled, let original = state.machines[id] {
             record(of: original, backup: backup, failure: result == .done ? nil : cause.bounded, &state)
+            if result == .done { state.backups.verify(backup, state.context) }
         }
         move(job, to: .cleaning(result, cause: cause.bounded), cause: .restoreCleansUp, &state)
     }

@@ -27,6 +27,8 @@ package struct BackupDocument: APIObject {
     package var plan: String?
     package var group: String?
     package var consistency: String?
+    package var state = "unverified"
+    package var verifiedAt: APITime?
     package var disks: [BackupDiskDocument]
 
     package static let schema = SchemaNotes(
@@ -45,6 +47,8 @@ package struct BackupDocument: APIObject {
             Field(
                 "consistency", .words(["crash-consistent", "frozen", "powered-off"]),
                 "The state of the guest's file systems. Absent for a pool."),
+            Field("state", .words(["verified", "unverified", "damaged"]), "The last finding of a check, a restore or a restore test."),
+            Field("verifiedAt", .time, "The time at which the pool had read all of its data. Absent unless it is `verified`."),
             Field("disks", "The disks."),
         ])
 
@@ -116,7 +120,7 @@ package struct BackupResultDocument: APIObject {
             Field("plans", .backupName, "The plans that send the machine there."),
             Field(
                 "status", .words(["good", "running", "due", "failed", "overdue", "none"]),
-                "`overdue` if the last good backup is too old, `failed` if the last attempt has failed, `none` before the first one."),
+                "`overdue` if the last good backup is too old, `failed` if the last attempt or its backup is bad, `none` without one."),
             Field("backup", .digest, "The last good backup."),
             Field("time", .time, "The end of the last good backup."),
             Field("readMiB", "The data that it has read."),

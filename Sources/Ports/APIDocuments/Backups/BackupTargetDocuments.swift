@@ -22,6 +22,7 @@ package struct BackupTargetDocument: PageElement {
     package var address: String
     package var identity: String
     package var compress: Bool
+    package var readOnly = false
     package var hostKeys: [String]
     package var objectLockDays: Int?
     package var plans: [String]
@@ -37,11 +38,12 @@ package struct BackupTargetDocument: PageElement {
             Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
             Field("identity", .digest, "The identity of restic's repository."),
             Field("compress", "Whether new backups are compressed."),
+            Field("readOnly", "Whether the pool only lists and restores. That is also so after another pool has taken the target over."),
             Field("hostKeys", "The accepted keys of an SFTP server."),
             Field("objectLockDays", "The default retention of a bucket with object lock. Absent for other targets."),
             Field("plans", .backupName, "The plans that use the target."),
             Field("checkedAt", .time, "The end of the last check. Absent before the first one."),
-            Field("fault", "The failure of the last check, of the retention, or of the backup of the pool's description."),
+            Field("fault", "A take-over, lost or damaged backups, or the failure of a check, the retention or the pool's own backup."),
             Field("tasks", "The tasks that work on the target, or wait for it."),
         ])
 
@@ -61,6 +63,8 @@ package struct AddBackupTargetRequest: APIObject {
     package var address: String
     package var key: String
     package var create: Bool?
+    package var readOnly: Bool?
+    package var takeOver: Bool?
     package var accessKeyID: String?
     package var secretAccessKey: String?
     package var region: String?
@@ -76,6 +80,8 @@ package struct AddBackupTargetRequest: APIObject {
             Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
             Field("key", "The key that encrypts the backups: 8 to 1,024 printable ASCII characters. For a new target, make a random one."),
             Field("create", "Whether a target without backups is prepared. Default: false, which adds only an existing one."),
+            Field("readOnly", "Whether the pool only lists and restores. Otherwise it must own the target."),
+            Field("takeOver", "Whether the pool becomes the owner in place of another pool, whose backups there then stop."),
             Field("accessKeyID", "For S3: the access key."),
             Field("secretAccessKey", "For S3: the secret of the access key."),
             Field("region", "For S3: the region, if the server does not find it by itself."),
@@ -95,6 +101,8 @@ package struct AddBackupTargetRequest: APIObject {
 package struct ChangeBackupTargetRequest: APIObject {
     package var address: String?
     package var key: String?
+    package var readOnly: Bool?
+    package var takeOver: Bool?
     package var accessKeyID: String?
     package var secretAccessKey: String?
     package var region: String?
@@ -108,6 +116,8 @@ package struct ChangeBackupTargetRequest: APIObject {
         [
             Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
             Field("key", "Another key that opens the backups."),
+            Field("readOnly", "Whether the pool only lists and restores. Otherwise it must own the target."),
+            Field("takeOver", "Whether the pool becomes the owner in place of another pool, whose backups there then stop."),
             Field("accessKeyID", "For S3: the access key."),
             Field("secretAccessKey", "For S3: the secret of the access key."),
             Field("region", "For S3: the region, if the server does not find it by itself."),
@@ -122,11 +132,13 @@ package struct ChangeBackupTargetRequest: APIObject {
 
 package struct CheckBackupTargetRequest: APIObject {
     package var readAll: Bool?
+    package var acceptLoss: Bool?
 
     package static let schema = SchemaNotes(
         "CheckBackupTarget", "The extent of a check.",
         [
-            Field("readAll", "Whether the check reads all data. Default: false, which reads a quarter.")
+            Field("readAll", "Whether the check reads all data. Default: false, which reads a quarter."),
+            Field("acceptLoss", "Whether the pool gives up the backups that it knows as missing or damaged, and deletes their data."),
         ])
 
     package init() {}

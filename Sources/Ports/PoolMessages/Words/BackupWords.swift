@@ -70,8 +70,8 @@ enum BackupWords {
         The clocks of the server and the backup target differ too much.{targetDetail? ({targetDetail})} => Correct the clock that is wrong.
         """,
         .backupTargetDamaged: """
-        Data at the backup target is damaged or missing.{targetDetail? ({targetDetail})} => Check the storage of the target. Send new \
-        backups to another target until it is repaired.
+        Data at the backup target is damaged or missing.{targetDetail? ({targetDetail})} => Check the storage of the target. A check \
+        finds the damaged backups, and repairs the target[: `ovm backup target check NAME`].
         """,
         .backupTargetDenies: """
         The backup target refuses the credentials, or the right to write.{targetDetail? ({targetDetail})} => Correct the rights at the \
@@ -86,7 +86,10 @@ enum BackupWords {
         The backup target is full. No backup was deleted.{targetDetail? ({targetDetail})} => Enlarge the target, or remove other data \
         there. With a few MiB free, you can also delete backups and free their space[: `ovm backup rm ID`, then `ovm backup target check NAME`].
         """,
-        .backupTargetHasOtherName: "The pool has this backup target already, under the name \"{name}\". => Use that name.",
+        .backupTargetHasOtherName: """
+        The pool has this backup target already, under the name "{name}". => Use that name. To use a copy instead, change the \
+        address[: `ovm backup target set {name} --address ADDRESS`].
+        """,
         .backupTargetInPlan: """
         The plan "{plan}" uses the backup target "{name}". => Give the plan another target, or remove it[: `ovm backup plan rm {plan}`].
         """,
@@ -126,6 +129,42 @@ enum BackupWords {
         .backupTestSettingsInvalid: """
         The settings of the restore test are not valid. => Give it {least} to {most} seconds, and a text of at most {limit} bytes.
         """,
+        .backupLossAccepted: """
+        An administrator has given up {lost} missing and {damaged} damaged backups of the target "{name}".
+        """,
+        .backupsAreDamaged: """
+        {count} {count>1?backups lack|backup lacks} data, so the pool frees no space. New backups store the data again if the disks still \
+        have it. => Back up the machines, then check the target[: `ovm backup target check {name}`]. If you need nothing from the backups \
+        that stay damaged, accept their loss[ with `--accept-loss`].
+        """,
+        .backupsAreLost: """
+        The target lacks {count} {count>1?backups|backup} that the pool has not deleted. This may be an attack, so the pool deletes \
+        nothing there. => Put the files back, or give the target the address of a rescued copy. If the backups are gone for good, accept \
+        the loss[: `ovm backup target check {name} --accept-loss`].
+        """,
+        .backupTargetOwned: """
+        Another pool ({pool}) owns the backup target. => To restore only, use the target read-only[ (add `--read-only`)]. If that pool is \
+        lost or must stop its backups, take the target over[ (add `--take-over`)].
+        """,
+        .backupTargetReadOnly: """
+        This pool only reads the backup target "{name}". => If no other pool needs to write there, take the target over[: `ovm backup \
+        target set {name} --take-over`].
+        """,
+        .backupTargetTakenOver: """
+        Another pool has taken over the backup target "{name}", so this pool no longer writes there. => Use the target read-only[ (`ovm \
+        backup target set {name} --read-only`)], or take it back[ with `--take-over`].
+        """,
+        .backupUnreadable: """
+        The backup is damaged. {cause}
+        """,
+        .diskRestoredWithHoles: """
+        The disk {disk} of backup {backup} was restored{holes?, but these ranges may have zeros instead of their data (in MiB): {holes}| \
+        completely}.
+        """,
+        .lastBackupUnusable: """
+        The last backup {backup} is {lost?missing at its target|damaged}. => Make a new one[: `ovm backup run VM`].
+        """,
+        .backupWaitsForCheck: "The task waits for a check of the target.",
         .backupWaitsForDisks: "The task waits for a server that is up and can read all disks.",
         .backupWaitsForPlace: "The task waits for other backups to end.",
         .backupWaitsForStart: "The task waits for the start of the virtual machine.",

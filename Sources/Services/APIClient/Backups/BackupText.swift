@@ -20,15 +20,17 @@ package enum BackupText {
     package static func listing(of list: BackupListDocument) -> Listing {
         var table = TextTable([
             .init("ID"), .init("NAME"), .init("TIME"), .init("PLAN"), .init("SIZE", .right), .init("CONSISTENCY"), .init("TARGET"),
+            .init("STATE", isStatus: true), .init("VERIFIED", isWide: true),
             .init("GROUP", isWide: true), .init("DISKS", isWide: true), .init("NOTE"),
         ])
         for backup in list.backups {
             let isPool = backup.kind == "pool"
             let note = backup.otherPool.map { "from pool \($0)" } ?? (isPool ? "the pool's description" : backup.vm == nil ? "deleted" : "")
             let bytes: Int64 = backup.disks.reduce(0) { $0 &+ $1.bytes }
+            let verified: String? = backup.verifiedAt.map(QuantityText.time)
             let cells: [String?] = [
                 String(backup.id.prefix(8)), backup.vm ?? backup.name, QuantityText.time(backup.time), backup.plan ?? "manual",
-                QuantityText.bytes(max(0, bytes)), backup.consistency, backup.target, backup.group,
+                QuantityText.bytes(max(0, bytes)), backup.consistency, backup.target, backup.state, verified, backup.group,
                 backup.disks.map(\.name).joined(separator: ","), note,
             ]
             table.add(cells.map { $0 ?? "" })
@@ -72,7 +74,7 @@ package enum BackupText {
             let lock: String = target.objectLockDays.map { QuantityText.count($0, "day") } ?? ""
             let checked: String = target.checkedAt.map(QuantityText.time) ?? "never"
             let tasks: String = target.tasks.map(\.description).joined(separator: ",")
-            let status: String = target.fault == nil ? "ready" : "failed"
+            let status: String = target.fault != nil ? "failed" : target.readOnly ? "read-only" : "ready"
             table.add([
                 target.name, status, target.address, target.plans.joined(separator: ","), lock, checked, target.compress ? "on" : "off",
                 tasks,
@@ -145,8 +147,10 @@ package enum RecoverySheet {
         the pool never shows it again. Store the credentials of an S3 or SFTP target with it.
 
         To get the machines back into a new pool:
-          ovm backup target add \(name) \(address) --existing
+          ovm backup target add \(name) \(address) --existing --read-only
           ovm pool restore --from \(name)
+        If the former pool is lost for good:
+          ovm backup target set \(name) --take-over
 
         The target is a repository of restic, and the key is its password.
 

@@ -48,7 +48,8 @@ package enum RestoreText {
             ? "Nothing was changed."
             : """
             Restored machines and plans are off. Make sure that the former pool no longer runs. Then start the machines (`ovm vm start \
-            --all`), and switch the plans on (`ovm backup plan set NAME --on`).
+            --all`), take the target over (`ovm backup target set NAME --take-over`), and \
+            switch the plans on (`ovm backup plan set NAME --on`).
             """
         return TextBlocks([table] + lines(notes) + lines([source, sums, advice]))
     }

@@ -59,6 +59,7 @@ struct BackupHandlers: Handlers {
         let owners = state.owners(of: backup) ?? backup.tenant
         let others = try await listings(for: request).flatMap(\.backups).filter { other in
             other.lineage == backup.lineage && other.stored.id != backup.stored.id && !state.isBeingDeleted(backup: other.stored.id)
+                && state.record(of: other.stored.id, at: other.target)?.isDamaged != true
         }
         guard isForced || !others.isEmpty else {
             let message = Message.backupIsLast(backup: backup.stored.id.prefix(8), name: backup.stored.subject.name)
@@ -169,6 +170,9 @@ extension BackupDocument {
         vm = state.machine(of: backup)?.name.text
         target = showsTarget ? backup.target.text : nil
         plan = backup.run?.plan.text
+        let record = state.record(of: stored.id, at: backup.target)
+        verifiedAt = record?.verifiedAt.map { APITime($0) }
+        self.state = record?.isDamaged == true ? "damaged" : verifiedAt == nil ? "unverified" : "verified"
         (group, consistency) = (labels["groupName"], labels["consistency"])
         if backup.pool != state.pool?.pool { otherPool = labels["poolName"] ?? "" }
     }

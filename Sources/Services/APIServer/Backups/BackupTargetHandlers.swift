@@ -52,21 +52,43 @@ struct BackupTargetHandlers: Handlers {
         } else if targets.count >= BackupLimits.targets {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetLimitReached(limit: BackupLimits.targets)))
         }
-        return try await put(try await open(name, access, mayCreate: wanted.create ?? false), isNew: true, request)
+        try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
+        var target = try await open(name, access, mayCreate: wanted.create == true && wanted.readOnly != true)
+        target.isReadOnly = wanted.readOnly == true
+        if let twin = targets.first(where: { $0.name != name && $0.definition.identity == target.identity }) {
+            throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetHasOtherName(name: twin.name)))
+        }
+        let differences = try await claim(target, after: nil, takesOver: wanted.takeOver == true, mayBeNew: wanted.create == true, request)
+        let reply = try await put(target, isNew: true, request)
+        await record(differences, about: name)
+        return reply
     }
 
     func changeBackupTarget(
         _ request: APIRequest, _ wanted: ChangeBackupTargetRequest
     ) async throws(APIRefusal) -> Reply<BackupTargetDocument> {
-        _ = try await targets(for: request)
+        let targets = try await targets(for: request)
         let name = try BackupHandlers.name(request.parameter("name"))
-        guard let access = await api.backups?.access(to: name) else { throw Self.absence(of: name) }
-        return try await put(try await open(name, try access.changed(by: wanted), mayCreate: false), isNew: false, request)
+        guard let access = await api.backups?.access(to: name), let former = targets.first(where: { $0.name == name }) else {
+            throw Self.absence(of: name)
+        }
+        try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
+        var target = try await open(name, try access.changed(by: wanted), mayCreate: false)
+        target.isReadOnly = wanted.readOnly ?? (former.definition.isReadOnly && wanted.takeOver != true)
+        guard target.identity == former.definition.identity else {
+            throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetIsOther(name: name)))
+        }
+        let differences = try await claim(target, after: former, takesOver: wanted.takeOver == true, request)
+        let reply = try await put(target, isNew: false, request)
+        await record(differences, about: name)
+        return reply
     }
 
     func checkBackupTarget(_ request: APIRequest, _ wanted: CheckBackupTargetRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
         let name = try BackupHandlers.name(request.parameter("name"))
-        let command = BackupCommand.begin(.check(readsAll: wanted.readAll ?? false), target: name)
+        let readsAll = wanted.readAll ?? false
+        let command: BackupCommand =
+            wanted.acceptLoss == true ? .acceptLoss(name, readsAll: readsAll) : .begin(.check(readsAll: readsAll), target: name)
         return try await MachineActionHandlers(api: api).beginTask(.backup(command), request)
     }
 
@@ -114,6 +136,42 @@ struct BackupTargetHandlers: Handlers {
         }
     }
 
+    private static func requireOneUse(_ readOnly: Bool?, _ takeOver: Bool?) throws(APIRefusal) {
+        guard readOnly == true, takeOver == true else { return }
+        throw APIRefusal(.badRequest, cause: "A pool that only reads a target cannot take it over.", remedy: "Choose one of the two.")
+    }
+
+    /// Claims a target, unless it is read-only. Returns the differences between its list and the ledger.
+    private func claim(
+        _ target: BackupTargetDefinition, after former: BackupTarget?, takesOver: Bool, mayBeNew: Bool = false, _ request: APIRequest
+    )
+        async throws(APIRefusal) -> TargetReport
+    {
+        let known = try await reads.look(request, .stale) { state, _ throws(APIRefusal) in state.pool?.pool }.document
+        guard let backups = api.backups, let pool = known else { throw Self.absence(of: target.name) }
+        var owner = pool
+        var listed: [String] = []
+        do throws(BackupError) {
+            if !target.isReadOnly { owner = try await backups.store.claim(target.access, for: pool, takesOver: takesOver) }
+            if owner == pool { listed = try await backups.store.list(target.access, subject: nil).map(\.id) }
+        } catch {
+            // After a refusal, the client would discard the key of the new repository.
+            if mayBeNew { throw .outcomeUnknown("The backup target is prepared, but the pool could not claim it (\(error.detail)).") }
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message))
+        }
+        guard owner == pool else { throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetOwned(pool: owner))) }
+        let ledger = former?.ledger ?? BackupLedger()
+        let hadNoJobs = former == nil || former?.writeObstacle != nil
+        let differences = ledger.differences(from: listed, adopts: hadNoJobs)
+        // The deletions of the former owner are no loss.
+        if former?.writeObstacle != nil { await record(differences, about: target.name) }
+        return differences
+    }
+
+    private func record(_ differences: TargetReport, about name: BackupName) async {
+        if differences != TargetReport() { _ = await api.backups?.commit(differences, about: name) }
+    }
+
     /// The pool stores a digest of the request beside its idempotency key. No secret goes into that digest.
     private func put(_ target: BackupTargetDefinition, isNew: Bool, _ request: APIRequest) async throws(APIRefusal)
         -> Reply<BackupTargetDocument>
@@ -135,13 +193,18 @@ struct BackupTargetHandlers: Handlers {
 
 extension BackupAccess {
     fileprivate func changed(by change: ChangeBackupTargetRequest) throws(APIRefusal) -> BackupAccess {
-        var next = self
+        // A rescued copy of a bucket is a folder, and the former credentials would not fit it.
+        let isSameKind = (change.address ?? address).prefix { $0.isLetter } == address.prefix { $0.isLetter }
+        var next = isSameKind ? self : BackupAccess(address: address, key: key)
         next.address = change.address ?? address
         next.key = change.key ?? key
         next.compresses = change.compress ?? compresses
-        (next.accessKeyID, next.secretAccessKey) = (change.accessKeyID ?? accessKeyID, change.secretAccessKey ?? secretAccessKey)
-        (next.region, next.authority) = (change.region ?? region, change.caCertificate ?? authority)
-        (next.privateKey, next.hostKeys) = (change.privateKey ?? privateKey, change.hostKeys ?? hostKeys)
+        next.accessKeyID = change.accessKeyID ?? next.accessKeyID
+        next.secretAccessKey = change.secretAccessKey ?? next.secretAccessKey
+        next.region = change.region ?? next.region
+        next.authority = change.caCertificate ?? next.authority
+        next.privateKey = change.privateKey ?? next.privateKey
+        next.hostKeys = change.hostKeys ?? next.hostKeys
         if let fault = next.fault { throw APIRefusal(PoolRefusal(.invalidValue, fault)) }
         next.address = BackupAddress(next.address)?.text ?? next.address
         return next
@@ -155,6 +218,7 @@ extension BackupTargetDocument {
             name: name.text, address: target.access.address, identity: definition.identity, compress: target.access.compresses,
             hostKeys: target.access.hostKeys, plans: state.backupPlans.filter { $0.definition.targets.contains(name) }.map(\.name.text),
             tasks: state.backupTasks(at: name).map(\.number))
+        readOnly = target.writeObstacle != nil
         objectLockDays = definition.lockDays > 0 ? definition.lockDays : nil
         checkedAt = target.checks > 0 || !target.checkFailure.isEmpty ? APITime(target.checkedAt) : nil
         fault = state.fault(of: target).map { BackupFaultDocument($0, true) }

@@ -48,6 +48,8 @@ enum OpenAPIExample {
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",
         "ChangeBackupTarget.caCertificate", "ChangeBackupTarget.key", "CreateSnapshot.memory",
         "ExposedSecret.arguments", "RestoreBackup.confirm", "TestBackup.confirm", "RestorePool.confirm", "AdoptRepository.confirm",
+        "AddBackupTarget.readOnly", "AddBackupTarget.takeOver", "ChangeBackupTarget.readOnly", "ChangeBackupTarget.takeOver",
+        "CheckBackupTarget.acceptLoss", "RestoreBackup.allowHoles",
         "AdoptedObject.confirmation", "RestoredObject.confirmation",
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",

@@ -26,11 +26,15 @@ struct RestoreHandlers: Handlers {
         if isInPlace, wanted.name != nil || wanted.group != nil {
             throw APIRefusal(.badRequest, cause: "A restore in place keeps the name and the group.", remedy: "Omit `name` and `group`.")
         }
+        if isInPlace, wanted.allowHoles == true {
+            throw APIRefusal(.badRequest, cause: "A disk with holes must not replace another one.", remedy: "Restore it as a new machine.")
+        }
         if !isInPlace, wanted.keepDisks == true { throw .surplusField("keepDisks", with: "`inPlace`", remedy: "Add `inPlace`.") }
         let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         let caller = try await callers.caller(of: request)
-        let source = try await RestoreSource.find(request.parameter("id"), for: request, api)
+        var source = try await RestoreSource.find(request.parameter("id"), for: request, api)
+        source.allowsHoles = wanted.allowHoles == true
         return try await begin(source, in: wanted.repository, confirmed: wanted.confirm, request) { (restore, state) throws(APIRefusal) in
             guard isInPlace else { return try restore.newMachine(named: name, group: group, by: caller) }
             guard let machine = source.namesake(in: state), source.belongs(to: machine, state) else {

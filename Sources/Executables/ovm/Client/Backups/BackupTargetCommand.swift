@@ -37,11 +37,17 @@ struct BackupTargetCommand: AsyncParsableCommand {
         var hostKey: [String] = []
         @Option(help: "Whether new backups are compressed. That takes most of their CPU time. A new target has it on.")
         var compression: Switch?
+        @Flag(help: "Only list and restore. Another pool can own the target.")
+        var readOnly = false
+        @Flag(help: "Become the owner of the target. The backups of its former owner then stop.")
+        var takeOver = false
 
         func request() throws -> ChangeBackupTargetRequest {
             var request = ChangeBackupTargetRequest()
             request.accessKeyID = accessKey
             request.region = region
+            request.readOnly = readOnly ? true : nil
+            request.takeOver = takeOver ? true : nil
             request.hostKeys = hostKey.isEmpty ? nil : hostKey
             (request.caCertificate, request.privateKey) = (try caFile.map(Self.text), try sshKey.map(Self.text))
             (request.key, request.compress) = (try keyFile.map(Self.text).map(RecoverySheet.key), compression.map { $0 == .on })
@@ -69,6 +75,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
                 restore without the key, and no command shows it again.
 
                 An existing target needs its key: give --existing or --key-file. A folder must be mounted on all servers.
+
+                One pool owns a target. Another pool needs --read-only, as in a drill, or --take-over after a disaster.
 
                   ovm backup target add nas /mnt/backup --sheet nas.txt
                   ovm backup target add offsite s3:https://s3.example.org/backups --access-key AKIAEXAMPLE
@@ -98,6 +106,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.accessKeyID = given.accessKeyID
             request.secretAccessKey = given.secretAccessKey
             request.region = given.region
+            request.readOnly = given.readOnly
+            request.takeOver = given.takeOver
             request.caCertificate = given.caCertificate
             request.privateKey = given.privateKey
             request.hostKeys = given.hostKeys
@@ -190,7 +200,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             commandName: "check", abstract: "Check the data of a backup target, and free its unused space.",
             discussion: """
                 The pool does this each week by itself. The check reads a quarter of the data, and extends the object locks of a bucket. \
-                No backup goes to the target meanwhile.
+                No backup goes to the target meanwhile. The check repairs damage, so that the next backups store lost data again.
 
                   ovm backup target check nas
                   ovm backup target check nas --read-all
@@ -198,6 +208,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
         @Argument(help: "The target.") var name: String
         @Flag(help: "Read all data.") var readAll = false
+        @Flag(help: "Give up the missing and the damaged backups, and delete the rest of their data.") var acceptLoss = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
@@ -206,6 +217,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var request = CheckBackupTargetRequest()
                 request.readAll = readAll
+                request.acceptLoss = acceptLoss
                 try await wait.follow(client.call(BackupAPI.checkBackupTarget, name, body: request).task, client, console)
             }
         }

@@ -79,6 +79,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     var inPlace = false
     @Flag(help: "With --in-place: keep the replaced disks in the pool.")
     var keepDisks = false
+    @Flag(help: "Restore the rest of a damaged backup. Pieces that cannot be read become zeros, and an event lists them.")
+    var allowHoles = false
     @OptionGroup var place: RestorePlaceArgument
     @Option(help: ArgumentHelp("The group of the new machine (default: its former group).", valueName: "group"), completion: .groupNames)
     var group: String?
@@ -92,6 +94,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     func run() async throws {
         var request = RestoreBackupRequest(
             name: name, inPlace: inPlace ? true : nil, keepDisks: keepDisks ? true : nil, repository: place.repository, group: group)
+        request.allowHoles = allowHoles ? true : nil
         request.confirm = confirm.codes
         try await Restoring(options: options, reason: reason, wait: wait).run { client in
             try await client.call(RestoreAPI.restoreBackup, id, body: request)

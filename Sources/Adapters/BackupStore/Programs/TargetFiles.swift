@@ -1,0 +1,84 @@
+import AgentPorts
+
+/// Single files of a target. restic has no commands that write or remove them. Each name is relative to the repository.
+protocol TargetFiles {
+    /// Nil if the file does not exist. A file with more than `limit` bytes is an error.
+    func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]?
+    /// Nobody sees a part of the content.
+    func write(_ name: String, _ bytes: [UInt8]) throws(BackupError)
+    func remove(_ name: String) throws(BackupError)
+}
+
+/// Programs do the work, because a call can end them while the storage hangs.
+struct FolderFiles: TargetFiles {
+    let folder: String
+    let call: StoreCall
+
+    func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
+        let reader = WatchedProgram(["dd", "if=\(folder)/\(name)", "iflag=nofollow", "bs=64K", "status=none"], call)
+        let (end, bytes) = try reader.output(limit: limit)
+        if end.isSuccess { return bytes }
+        guard end.errors.contains("No such file") else { throw Faults.error(in: end.errors) }
+        return nil
+    }
+
+    func write(_ name: String, _ bytes: [UInt8]) throws(BackupError) {
+        let script = #"dd if="$3" of="$4" bs=1M conv=excl,fsync status=none && mv -fT "$4" "$2" && sync . || { rm -f "$4"; false; }"#
+        try run(script, on: name, [try call.work.write("upload", bytes), Names.draft()])
+    }
+
+    func remove(_ name: String) throws(BackupError) { try run(#"rm -f "$2""#, on: name, []) }
+
+    /// Runs a script in the folder of a file, whose last name is `$2`. A link at the target must not lead root elsewhere.
+    private func run(_ script: String, on name: String, _ more: [String]) throws(BackupError) {
+        let entry = """
+            umask 077; cd -P "$0" || exit
+            for name in $1; do
+              wanted=$PWD/$name; mkdir -p $name && cd -P $name || exit
+              [ "$PWD" = "$wanted" ] || { echo "$wanted is a link" >&2; exit 1; }
+            done
+
+            """
+        let names = name.split(separator: "/").map(String.init)
+        let words = ["sh", "-c", entry + script, folder, names.dropLast().joined(separator: " "), names.last ?? ""]
+        var program = WatchedProgram(words + more, call)
+        program.stallLimit = call.settings.stallLimit
+        let end = try program.output(limit: 4_096).end
+        guard end.isSuccess else { throw Faults.error(in: end.errors) }
+    }
+}
+
+/// It uses the settings that `SecureShell.command` has written.
+struct SFTPFiles: TargetFiles {
+    let folder: String
+    let call: StoreCall
+
+    func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
+        let copy = try call.work.write("download", [])
+        do { try run("get \(folder)/\(name) \(copy)", limit: limit) } catch {
+            guard error.detail.contains("\" not found") else { throw error }
+            return nil
+        }
+        return try FolderFiles(folder: call.work.path, call: call).read("download", limit: limit)
+    }
+
+    func write(_ name: String, _ bytes: [UInt8]) throws(BackupError) {
+        let draft = "\(folder)/\(Names.draft())"
+        let parent = name.split(separator: "/").dropLast().joined(separator: "/")
+        try run("-mkdir \(folder)/\(parent)\nput -f \(try call.work.write("upload", bytes)) \(draft)")
+        do { try run("rename \(draft) \(folder)/\(name)") } catch {
+            // Only an extension of SFTP replaces a file.
+            guard error.kind == .other else { throw error }
+            try run("rm \(folder)/\(name)\nrename \(draft) \(folder)/\(name)")
+        }
+    }
+
+    func remove(_ name: String) throws(BackupError) { try run("rm \(folder)/\(name)") }
+
+    private func run(_ commands: String, limit: Int = 0) throws(BackupError) {
+        let batch = try call.work.write("batch", "\(commands)\n".utf8)
+        let words = ["prlimit", "--fsize=\(limit)", "--core=0", "sftp", "-F", "\(call.work.path)/ssh", "-b", batch, "target"]
+        let end = try WatchedProgram(words, call).output(limit: 64 * 1_024).end
+        guard end.isSuccess else { throw Faults.error(in: end.errors) }
+    }
+}
