@@ -46,8 +46,8 @@ struct RepositoryRoomTests {
         for command in commands.prefix(2) { #expect(refusal(storage.scene.apply(command)) == nil) }
     }
 
-    @Test("the bin is emptied at 95 %, with an event, and not at 83 %", arguments: [(17_000, 0), (5_000, 1)])
-    func emptiesBin(free: Int, jobs: Int) throws {
+    @Test("a full repository keeps its bin", arguments: [5_000, 0])
+    func keepsBin(free: Int) throws {
         var storage = try StorageScene()
         var facts = PoolScene.facts()
         facts.repositories = [
@@ -58,7 +58,7 @@ struct RepositoryRoomTests {
 
         storage.scene.apply(.serverFacts(server: PoolScene.one, session: session, facts), by: .server(PoolScene.one))
 
-        #expect(storage.scene.state.storageJobs.values.count { $0.subject == .emptyBin(storage.main) } == jobs)
+        #expect(storage.scene.state.storageJobs.isEmpty)
     }
 
     @Test("a restore counts in the limit, and one entry is restored only once")

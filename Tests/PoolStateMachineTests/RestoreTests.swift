@@ -39,7 +39,9 @@ struct RestoreTests {
         }
 
         func disk(_ name: String) throws -> VolumeDefinition {
-            try StorageScene.volume(name, .backup(BackupSource(target: target, backup: Self.backup, disk: "xvda", bytes: 1_000 << 20)))
+            var source = BackupSource(target: target, backup: Self.backup, disk: "xvda", bytes: 1_000 << 20)
+            source.space = Mebibytes(600)
+            return try StorageScene.volume(name, .backup(source))
         }
 
         func replace(keepsDisks: Bool = false, hostSettings: [HostSetting] = [], alsoOpening path: String? = nil) throws -> PoolCommand {
@@ -77,6 +79,17 @@ struct RestoreTests {
     }
 
     // MARK: In place
+
+    @Test("a restore in place begins only if the data of all disks fits beside the present ones")
+    func checksSpace() throws {
+        var scene = try Scene()
+        let command = try scene.replace()
+
+        scene.pool.see(by: PoolScene.one, free: 1_199)
+        expectRefused(scene.pool.scene.apply(command, by: scene.sara), .storageFull)
+        scene.pool.see(by: PoolScene.one, free: 1_200)
+        _ = try scene.begin(command)
+    }
 
     @Test("a machine changes only when all restored disks are complete", arguments: [true, false])
     func replacesAtOnce(keepsDisks: Bool) throws {

@@ -161,11 +161,12 @@ struct XFSTests {
         #expect(scene.names(".bin") == ["7-1-web", "7-1-web.json"])
     }
 
-    @Test("a new agent sees a full repository, and a deletion frees space there")
-    func survivesFullDisk() async throws {
+    @Test("a new agent sees a full repository, and a deletion there loses nothing before the bin is emptied", arguments: [true, false])
+    func survivesFullDisk(hasRoomInBin: Bool) async throws {
         let disk = try SmallXFS()
         var scene = try await Scene(at: disk.path)
         await scene.perform(.create(scene.volume("disks/web.img"), size: Mebibytes(40)), attempt(5))
+        if hasRoomInBin { mkdir(scene.path(".bin"), 0o700) }
         try fill(scene.path("disks/web.img"), mebibytes: 40)
         #expect(throws: StorageStop.self) { try fill(scene.path("large"), mebibytes: 400) }
         for number in 0..<2_000 { write(String(repeating: "x", count: 4_096), to: scene.path("small\(number)")) }
@@ -173,6 +174,8 @@ struct XFSTests {
 
         let full = await scene.storage.sightings(of: [scene.place])
         let deleted = await scene.perform(.delete(scene.volume("disks/web.img")), attempt(6))
+        #expect(exists(scene.path(deleted.cause == nil ? ".bin/7-1-web" : "disks/web.img")))
+        guard hasRoomInBin else { return }
         let emptied = await scene.perform(.emptyBin(scene.place), attempt(7))
 
         #expect(full.map(\.free) == [.zero])

@@ -19,7 +19,8 @@ struct RestoreRoundTripTests {
     @Test("each command comes back as it was")
     func roundTripsCommands() throws {
         let (name, machine) = (try #require(VirtualMachineName("web")), MachineReference.numbered(VirtualMachineID(7)))
-        let source = BackupSource(target: try #require(BackupName("vault")), backup: "3f2a9c1e", disk: "xvda", bytes: 1 << 40)
+        var source = BackupSource(target: try #require(BackupName("vault")), backup: "3f2a9c1e", disk: "xvda", bytes: 1 << 40)
+        source.space = Mebibytes(12)
         let disk = VolumeDefinition(
             name: try #require(VolumeName("a")), kind: .disk, repository: .numbered(RepositoryID(3)), origin: .backup(source))
         let copy = MachineDefinition(

@@ -91,7 +91,9 @@ struct BackupRun {
     }
 
     private func store(sequence: Int64, parent: Parent?, replacing replaced: String?) throws(BackupError) -> BackupReceipt {
-        let disks = content.disks.map { StoredBackup.Disk(name: $0.name, bytes: $0.bytes) }
+        let disks = manifest.disks.map {
+            StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: $0.dataPieces * BackupImage.pieceBytes)
+        }
         var backup = StoredBackup(id: "", subject: content.subject, time: content.time, sequence: sequence, disks: disks)
         var files = content.files
         files[Manifest.name] = try manifest.encoded()

@@ -9,7 +9,7 @@ extension VolumeStorage {
         let lost = LostPieces()
         var findings = try await make(work, size: .zero) { () throws(StorageStop) in
             let draft = try await threads.run { (_) throws(StorageStop) in
-                try work.engine.requireSpace(for: 0)
+                try work.engine.requireSpace(for: min(source.space, source.size).bytes)
                 return try work.engine.makeDraft(work.file, as: work.attempt, bytes: source.bytes, sharing: nil).file.path
             }
             try await whileSpaceLasts(work.engine) { () throws(VolumeError) in

@@ -105,8 +105,7 @@ extension VolumeStorage {
             let work = work(place)
             return try await threads.run { (_) throws(StorageStop) in
                 let isGone = try work.engine.delete(place, as: attempt)
-                // Each import ends with the deletion of its upload, and nobody wants that back. Exports are made again at any time.
-                if place.label.kind == .package || place.label.kind == .export { try work.engine.purge(place.binEntry) }
+                if place.label.kind.skipsBin { try work.engine.purge(place.binEntry) }
                 return StorageFindings(isFileKept: !isGone)
             }
         }

@@ -9,12 +9,14 @@ extension WireBackupSource {
         disk = source.disk
         bytes = source.bytes
         allowsHoles = source.allowsHoles
+        spaceMebibytes = Int64(source.space.count)
     }
 
     func model() throws(WireError) -> BackupSource {
         guard let name = BackupName(target) else { throw .outOfRange("backup_source.target") }
         var source = BackupSource(target: name, backup: backup, disk: disk, bytes: bytes)
         source.allowsHoles = allowsHoles
+        source.space = try WireField.size(spaceMebibytes, "backup_source.space_mebibytes")
         return source
     }
 }

@@ -8,6 +8,8 @@ package struct BackupSource: Hashable, Sendable {
     package let bytes: Int64
     /// Whether pieces that cannot be read become zeros.
     package var allowsHoles = false
+    /// The free space without which the restore does not begin.
+    package var space = Mebibytes.zero
 
     package init(target: BackupName, backup: String, disk: String, bytes: Int64) {
         self.target = target

@@ -202,10 +202,13 @@ package struct StoredBackup: Hashable, Sendable {
     package struct Disk: Hashable, Sendable {
         package var name: String
         package var bytes: Int64
+        /// The bytes of the pieces that are no holes, from 0 to `bytes`. A restore writes at most so much.
+        package var dataBytes: Int64
 
-        package init(name: String, bytes: Int64) {
+        package init(name: String, bytes: Int64, dataBytes: Int64 = 0) {
             self.name = name
             self.bytes = bytes
+            self.dataBytes = max(0, min(dataBytes, bytes))
         }
     }
 

@@ -212,6 +212,7 @@ package struct MachineRestore {
         for index in settings.interfaces.indices where !addresses.contains(where: { $0 == settings.interfaces[index].mac }) {
             settings.interfaces[index].mac = nil
         }
+        volumes.reservesSpace = true
         try restoreDisks(&settings, for: machine.name, group: nil, keepsNames: false, present: present.disks)
         for disk in present.disks where source.has(disk.virtualDevice) {
             guard disk.hostPath.flatMap(state.volume(atPathOnServers:))?.madeWith != machine.id || disk.access.isShared else { continue }
@@ -287,6 +288,8 @@ package struct MachineRestore {
 /// The new volumes of one command.
 struct RestoredVolumes {
     private(set) var definitions: [VolumeDefinition] = []
+    /// Whether all data must fit from the beginning. The figure includes stored zeros, so it must not keep a lost machine from coming back.
+    var reservesSpace = false
     private let source: RestoreSource
     private let state: PoolView
     private let wanted: Repository?
@@ -307,11 +310,12 @@ struct RestoredVolumes {
         _ image: String, _ kind: VolumeKind, named name: String?, after owner: String, formerRepository: String?, group: GroupReference?,
         isFirstBoot: Bool = false, isApproved: Bool = false
     ) throws(APIRefusal) -> String {
-        guard let bytes = source.backup.disks.first(where: { $0.name == image })?.bytes else {
+        guard let disk = source.backup.disks.first(where: { $0.name == image }) else {
             throw source.damaged("It does not have the file \(APIRefusal.shown(image)).")
         }
-        var content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: bytes)
+        var content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: disk.bytes)
         content.allowsHoles = source.allowsHoles
+        if reservesSpace { content.space = Mebibytes(Int(disk.dataBytes >> 20)) }
         let former = formerRepository.flatMap(RepositoryName.init).flatMap(state.repository(named:)).flatMap { $0.job == nil ? $0 : nil }
         let repository = if let known = wanted ?? former ?? home { known } else { try state.repository(for: content.size) }
         func path(_ name: VolumeName) -> String { repository.place.path(of: kind.file(named: name, in: repository.place.kind)) }

@@ -50,7 +50,7 @@ function BinDialog({ repository, onClose }) {
     <${Dialog} title=${`Bin of ${repository.name}`} onClose=${onClose}>
       <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
       ${found && html`
-        <p>${count(found.volumes.length, "deleted file")}. Each stays for a day, or until the repository is 95 % full.</p>
+        <p>${count(found.volumes.length, "deleted file")}. Each stays for a day.</p>
         <ul class="devices">
           ${found.volumes.map((volume) => html`
             <li key=${volume.entry}>

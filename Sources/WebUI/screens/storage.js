@@ -106,7 +106,7 @@ function DeleteDialog({ volume, onClose }) {
       names=${[volume.name]}
       onClose=${onClose}
       onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${part(volume.task)}`)}>
-      <p>${isComplete ? "Its data stays in the bin for a day, or until the space is needed." : "It is not complete. This stops its task, and deletes what is there."}</p>
+      <p>${isComplete ? "Its data stays in the bin for a day." : "It is not complete. This stops its task, and deletes what is there."}</p>
     <//>
   `;
 }

@@ -27,7 +27,7 @@ struct HostileBackupTests {
         saved.configuration = "name = 'web'\ntype = 'hvm'\nmemory = 64\n\(settings)\n"
         let stored = StoredBackup(
             id: String(repeating: "b", count: 64), subject: BackupSubject(kind: .machine, identifier: web.uuid, name: "web"), time: .zero,
-            sequence: 1, disks: [StoredBackup.Disk(name: "xvda", bytes: bytes)])
+            sequence: 1, disks: [StoredBackup.Disk(name: "xvda", bytes: bytes, dataBytes: 4 << 20)])
         let source = RestoreSource(ListedBackup(stored, at: try #require(BackupName("vault"))))
         return try MachineRestore(source, saved, repository: "main", state, .none)
     }
@@ -57,7 +57,10 @@ struct HostileBackupTests {
 
         let command = try restore.replace(web, keepsDisks: false)
 
-        guard case .restore(.replace(_, let change, _, _)) = command else { throw Scene.Unexpected.stream }
+        guard case .restore(.replace(_, let change, let volumes, _)) = command, case .backup(let source)? = volumes.first?.origin else {
+            throw Scene.Unexpected.stream
+        }
+        #expect(source.space == Mebibytes(4))
         #expect(change.requirements.diskPaths == ["/OVS/disks/web-disk2.img"] && change.hostSettings == [.key("pci")])
         #expect(change.requirements.interfaces.map(\.address) == web.requirements.interfaces.map(\.address))
     }

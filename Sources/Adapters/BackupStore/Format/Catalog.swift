@@ -34,6 +34,7 @@ struct Catalog {
         var facts = [("ovm", backup.subject.kind.rawValue), ("name", backup.subject.name), ("sequence", "\(backup.sequence)")]
         facts.append(("time", "\(backup.time.milliseconds)"))
         facts += backup.disks.map { ("disk.\($0.name)", "\($0.bytes)") }
+        facts += backup.disks.map { ("data.\($0.name)", "\($0.dataBytes)") }
         facts += backup.subject.labels.sorted { $0.key < $1.key }.map { ("label.\($0.key)", $0.value) }
         if let replaced { facts.append(("replaces", replaced)) }
         return ["--host", backup.subject.identifier.description] + facts.map { "--tag=\(Names.escaped($0.0))=\(Names.escaped($0.1))" }
@@ -64,6 +65,7 @@ struct Catalog {
             Names.isIdentifier(snapshot.id), labels.count <= mostLabels, disks.count <= mostDisks,
             Set(disks.map(\.name)).count == disks.count
         else { return nil }
+        disks = disks.map { StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: number("data.\($0.name)") ?? 0) }
         let subject = BackupSubject(kind: kind, identifier: identifier, name: name, labels: labels)
         let backup = StoredBackup(id: snapshot.id, subject: subject, time: PoolTime(milliseconds: time), sequence: sequence, disks: disks)
         return (backup, facts["replaces"])

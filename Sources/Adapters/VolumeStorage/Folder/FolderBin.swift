@@ -26,7 +26,12 @@ struct FolderBin {
         }
         try location.folder.move(VolumeNote.name(for: location.name), to: entry + Self.ending, in: folder)
         // The volume may have been renamed.
-        if try folder.note(entry + Self.ending) != note { try write(note, of: entry) }
+        do throws(StorageStop) {
+            if try folder.note(entry + Self.ending) != note { try write(note, of: entry) }
+        } catch {
+            // On a full file system, the entry keeps the former name.
+            guard error.failure.kind == .full else { throw error }
+        }
         try folder.sync()
     }
 
@@ -88,6 +93,11 @@ final class BinSizes: Sendable {
             return .zero
         }
     }
+}
+
+extension VolumeKind {
+    /// Each import ends with the deletion of its upload, and nobody wants that back. Exports are made again at any time.
+    var skipsBin: Bool { self == .package || self == .export }
 }
 
 extension [BinEntry] {

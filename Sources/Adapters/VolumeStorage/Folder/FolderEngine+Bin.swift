@@ -23,6 +23,15 @@ extension FolderEngine {
         do throws(StorageStop) { try openBin().take(location, as: volume.binEntry, note) } catch {
             // A full file system may have no room for another name in the bin.
             guard error.failure.kind == .full else { throw error }
+            guard volume.label.kind.skipsBin else {
+                throw .failed(
+                    VolumeError(
+                        .full,
+                        """
+                        The storage is too full to move \(location.path) into the bin. Free some space, for example with \
+                        `ovm storage empty-bin`, then delete the disk again. If nobody needs its data, you can remove that file instead.
+                        """))
+            }
             try location.folder.remove(location.name)
             try location.folder.remove(VolumeNote.name(for: location.name))
         }

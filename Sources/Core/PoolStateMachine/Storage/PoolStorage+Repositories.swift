@@ -84,19 +84,12 @@ extension PoolStorage {
             context.note(.repository, repository.name.text, .repositoryChanged, news)
         case .emptyBin:
             try requireRoomForJob()
-            return emptyBin(of: repository, isFull: false, pool, &context)
+            context.note(.repository, repository.name.text, .repositoryChanged, .binBeingEmptied(repository: repository.name))
+            return beginJob(
+                .emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], pool, &context)
         case .remove: try remove(repository, pool, &context)
         }
         return .none
-    }
-
-    private mutating func emptyBin(of repository: Repository, isFull: Bool, _ pool: StorageSurroundings, _ context: inout ApplyContext)
-        -> CommandResult
-    {
-        let news = Message.binBeingEmptied(repository: repository.name, full: isFull)
-        context.note(.repository, repository.name.text, .repositoryChanged, news)
-        return beginJob(
-            .emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], pool, &context)
     }
 
     /// Removes a repository with all its volumes from the state. The files stay.
@@ -170,7 +163,7 @@ extension PoolStorage {
         context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryNotAdded(repository: repository.name, cause: cause))
     }
 
-    /// Follows the new facts of a server. Adds an event for each repository that passes 80 % or 90 %, and empties its bin at 95 %.
+    /// Follows the new facts of a server. Adds an event for each repository that passes 80 % or 90 %.
     ///
     /// - Parameter before: the servers without these facts.
     mutating func follow(
@@ -189,7 +182,5 @@ extension PoolStorage {
                 : .repositoryIsFilling(repository: repository.name, percent: space.usedPercent, free: space.free)
             context.note(.repository, repository.name.text, .repositoryFilling, message)
         }
-        guard let full = RepositoryRoom(self, pool.servers).repositoryToRelieve(facts.repositories.filter(changed.contains)) else { return }
-        _ = emptyBin(of: full, isFull: true, pool, &context)
     }
 }

@@ -87,12 +87,4 @@ struct RepositoryRoom {
         }
         return found
     }
-
-    /// The first repository that needs the space of its bin, because running machines are about to get errors.
-    func repositoryToRelieve(_ sightings: [RepositorySighting]) -> Repository? {
-        let full = sightings.filter { $0.binned > .zero && $0.free.count <= $0.capacity.count / 20 }.map(\.identity)
-        return storage.repositories.values.filter { repository in
-            full.contains(repository.place.identity) && !storage.jobs.values.contains { $0.subject == .emptyBin(repository.id) }
-        }.min { $0.id < $1.id }
-    }
 }

@@ -47,7 +47,7 @@ extension VolumePlanner {
                 throw Refused(.invalidValue, .restoreRequestInvalid)
             }
             try state.storage.check(source.size, of: name)
-            return PlannedContent(origin: definition.origin, size: source.size, space: Mebibytes(1))
+            return PlannedContent(origin: definition.origin, size: source.size, space: max(Mebibytes(1), min(source.space, source.size)))
         case .restored(let binned, let size):
             // The bin has the disks of all groups.
             guard state.role(of: principal) ?? .user >= .manager else { throw Refused.notAllowed(principal, without: .manager) }

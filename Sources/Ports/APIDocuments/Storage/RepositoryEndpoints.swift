@@ -63,7 +63,7 @@ extension API {
     package static var emptyBin: Endpoint<NoBody, DoneDocument> {
         Endpoint(
             .delete, "/v1/repositories/{name}/bin", for: .manager, "Deletes the content of a repository's bin for good.",
-            "For managers. The pool does this by itself when 95 % of the space are used. Foreign files in the bin stay.",
+            "For managers. Foreign files in the bin stay.",
             mayBeginTask: true, problems: [.notFound, .conflict])
     }
 

@@ -14,10 +14,7 @@ enum StorageWords {
         {template}{approved?| --withdraw}`].{@template-approve {template}}
         """,
         .askManagerToDetach: "=> Ask someone with the role `manager` to {kind=iso?eject the ISO file|detach the disk} first.",
-        .binBeingEmptied: """
-        The bin of repository "{repository}" is being emptied{full?, because 95 % of the space are used}. Its deleted disks cannot be \
-        restored any more.
-        """,
+        .binBeingEmptied: "The bin of repository \"{repository}\" is being emptied. Its deleted disks cannot be restored any more.",
         .binIsEmpty: "The bin is empty.",
         .binOfRepository: "the bin of repository \"{repository}\"",
         .cancelledPartway: "The task was cancelled partway through.",

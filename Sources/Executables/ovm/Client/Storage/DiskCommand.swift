@@ -173,7 +173,7 @@ struct DiskCommand: AsyncParsableCommand {
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
                 A deleted disk stays in the repository's bin for a day, and still uses space. `ovm disk restore` brings it back, and \
-                `ovm storage empty-bin` frees the space. When the repository is 95 % full, the pool empties the bin at once.
+                `ovm storage empty-bin` frees the space.
 
                 The pool deletes only a file that it has made or adopted for this disk. Any other file stays.
 
