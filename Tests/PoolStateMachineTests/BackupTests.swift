@@ -141,6 +141,28 @@ import Testing
         #expect(pool.table.result(of: machine, at: pool.name)?.good == nil)
     }
 
+    @Test("a stopped machine gets no backup while another one writes to its disk", arguments: [true, false])
+    func asksDisk(startsLater: Bool) throws {
+        var pool = try Pool()
+        var machines: [VirtualMachineID] = []
+        for name in ["idle", "busy"] {
+            let definition = try PoolScene.definition(name, disks: [MachineDisk("/OVS/a.img", .sharedWrite)])
+            let outcome = pool.scene.apply(.createMachine(definition))
+            guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
+            machines.append(id)
+        }
+
+        if !startsLater { try pool.scene.start(machines[1]) }
+        let task = try pool.backUp(machines[0])
+        if startsLater {
+            try pool.scene.start(machines[1])
+            pool.end(task)
+        }
+
+        #expect(pool.scene.state.tasks[task]?.cause == .backupDiskHasWriter(user: "busy", path: "/OVS/a.img"))
+        #expect(pool.scene.state.tasks[task]?.state == .failed && pool.table.result(of: machines[0], at: pool.name)?.good == nil)
+    }
+
     @Test("a backup whose machine has started meanwhile is rejected and made again")
     func rejects() throws {
         var pool = try Pool()

@@ -180,7 +180,10 @@ extension VolumeStorage {
                 guard length <= size.bytes else { throw StorageStop.tooLarge(original.path, bytes: length) }
                 try work.engine.requireSpace(for: original.status().allocatedBytes)
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
+                // The pool may have expected a clone, or may not know the writer.
+                let resting = try RestingDisk(original)
                 try DiskCopy(source: original, target: draft.file, pace: pace, watch: watch).run()
+                try resting.confirm()
             }
             return nil
         }

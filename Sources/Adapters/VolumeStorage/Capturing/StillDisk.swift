@@ -67,7 +67,8 @@ struct RestingDisk: StillDisk {
 
     func confirm() throws(StorageStop) {
         guard let change, try file.changeTime() != change else { return }
-        throw .other("\(file.path) has changed while it was read, probably because its machine has started. Try again.")
+        throw .other(
+            "\(file.path) has changed while it was read, probably because a machine writes to it. Stop that machine, then try again.")
     }
 }
 

@@ -1,4 +1,5 @@
 import MachineLifecycle
+import Placement
 import PoolModel
 
 /// Decides whether a job on a backup target can begin, and on which server.
@@ -54,6 +55,7 @@ struct BackupReview {
             digest.add(disk.path)
             digest.add(state.volumes.at(disk.path)?.changedAt.number ?? 0)
         }
+        if otherWriter(of: machine) != nil { digest.add(UInt64(1)) }
         return digest.result
     }
 
@@ -79,7 +81,25 @@ struct BackupReview {
         if let task = machine.task ?? state.storage.snapshots.work(of: machine.id)?.id.task {
             return .waits(.backupWaitsForTask(task: task))
         }
-        return machine.placement?.isStarted == false ? .waits(.backupWaitsForStart) : nil
+        if machine.placement?.isStarted == false { return .waits(.backupWaitsForStart) }
+        return otherWriter(of: machine).map { .impossible($0) }
+    }
+
+    /// Names a domain other than the machine's own that may write to one of its disks. A backup cannot hold these writes.
+    private func otherWriter(of machine: VirtualMachine) -> Message? {
+        if machine.placement == nil, let sighting = state.sightings(of: machine.id).first {
+            return .snapshotOfUnmanagedDomain(vm: machine.name, sighting: sighting.message)
+        }
+        let paths = machine.requirements.diskPaths + state.diskClaims[machine.id].flatMap(\.files)
+        let disks = state.placer.diskSituation(of: machine, paths.map { MachineDisk($0, .read) })
+        guard !disks.holders.isEmpty else { return nil }
+        for server in servers(for: machine, among: state.activeServers.filter { !$0.isWitness }) {
+            guard let facts = server.facts, let holder = disks.holder(on: server.id, facts) else { continue }
+            let other = holder.machine.flatMap { state.machines.named($0) }.flatMap { state.machines[$0] }
+            let user = other.flatMap { state.visibility(beside: machine).sees($0) ? $0.name : nil }
+            return .backupDiskHasWriter(user: user, path: holder.path, suspended: holder.isSuspended)
+        }
+        return nil
     }
 
     /// The servers that can read the disks. Only the server of a running machine can hold its writes.

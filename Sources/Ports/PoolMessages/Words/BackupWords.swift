@@ -27,6 +27,11 @@ enum BackupWords {
         The credentials do not fit the address. S3 needs an access key and its secret, SFTP needs a private key, and a folder needs \
         nothing. => Give only those[; `ovm backup target add --help` lists them].
         """,
+        .backupDiskHasWriter: """
+        {user?Virtual machine {user}|Another virtual machine} has opened the disk {path} for writing, so a backup cannot show one moment. \
+        => {user?{suspended?Resume and stop that machine first[: `ovm vm resume {user}`, then `ovm vm stop {user}`].|Stop that machine \
+        first[: `ovm vm stop {user}`].{@vm-stop {user}}}|Ask an administrator.}
+        """,
         .backupDiskUnsupported: """
         The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
         a disk of the pool[ with `ovm disk import`].
