@@ -41,7 +41,7 @@ struct ConversionTests {
             reported.withLock { $0.append(value) }
         }
 
-        let (isSame, values) = (try workshop.read("draft") == content + [UInt8](repeating: 0, count: 512), reported.withLock { $0 })
+        let (isSame, values) = (try workshop.read("draft") == content, reported.withLock { $0 })
         #expect(isSame)
         #expect(!values.isEmpty && values == values.sorted() && values.allSatisfy { $0 <= 1_000 })
     }

@@ -12,14 +12,14 @@ struct ExportTests {
     private var scene: Scene
     private let disks: [ExportSource]
 
-    /// Two disks with holes. The second one begins like a qcow2 image that names a file of the server.
+    /// Two disks with holes. The second one begins like a qcow2 image that names a file of the server, and ends within a mebibyte.
     init() async throws {
         let scene = try await Scene()
         self.scene = scene
         self.scene.storage = VolumeStorage(pool: UniqueIdentifier(high: 3, low: 4), images: DiskImageTool())
         disks = [9, 2].enumerated().map { ExportSource(scene.volume("exports/\($0).copy"), size: Mebibytes($1)) }
         try shell("head -c 1M /dev/urandom | dd of=0.copy bs=1M seek=5 && printf end | dd of=0.copy bs=1 seek=$((9 * 1048576 - 3))")
-        try shell("qemu-img create -f qcow2 -u -F raw -b /etc/passwd 1.copy 1M && truncate -s 2M 1.copy")
+        try shell("qemu-img create -f qcow2 -u -F raw -b /etc/passwd 1.copy 1M && truncate -s 1049088 1.copy")
     }
 
     /// Runs a command in the folder of exports, and requires that it succeeds.
@@ -48,7 +48,7 @@ struct ExportTests {
         let result = await scene.perform(try operation(format, disks), attempt(5, number))
         guard case .done(let findings) = result else { throw VolumeError(.other, "\(result)") }
         #expect(try shell("sha256sum file").prefix(64) == findings.digest?.hexadecimal ?? "")
-        #expect(Int64(status(scene.path("exports/file")).st_size) == findings.size?.bytes)
+        #expect(Int64(status(scene.path("exports/file")).st_size) == findings.bytes)
         #expect(scene.names("exports") == [".file.json", "0.copy", "1.copy", "file"])
     }
 
@@ -69,6 +69,7 @@ struct ExportTests {
         for disk in 0..<2 { try shell("qemu-img compare -f raw -F vmdk \(disk).copy web-disk\(disk + 1).vmdk") }
         try shell(
             #"grep -q "ovf:size=\"$(stat -c %s web-disk1.vmdk)\"" web.ovf && grep -q 00:16:3e:00:00:0a web.ovf && grep -q efi web.ovf"#)
+        try shell(#"grep -q 'capacity="1049088"' web.ovf"#)
         let contents = try await DiskImageTool().inspect(scene.path("exports/file"), name: "web.ova")
         let machine = try #require(contents.machines.first)
         #expect(machine.memory.count == 1_536 && machine.virtualCPUs == 3 && machine.interfaces.map(\.network) == ["shop", "a_b"])

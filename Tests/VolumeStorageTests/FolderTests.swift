@@ -108,6 +108,23 @@ struct FolderTests {
         #expect(status(scene.path("disks/new.img")).st_blocks * 512 < 1 << 20)
     }
 
+    @Test("a copy, a move and a snapshot keep the exact length of a disk")
+    func keepsLength() async throws {
+        let scene = try await Scene()
+        let other = try await Scene()
+        let old = scene.volume("disks/old.img")
+        let size = Mebibytes(2)
+        await scene.perform(.create(old, size: size), attempt(5))
+        truncate(old.path, 1_049_088)
+        let copies = [scene.volume("disks/a.img"), other.volume("disks/b.img"), scene.volume("disks/c.img")]
+
+        await scene.perform(.copy(copies[0], from: old, size: size), attempt(6))
+        await scene.perform(.move(.mirror(copies[1], from: old, size: size)), attempt(7))
+        await scene.perform(.snapshot([VolumeClone(copies[2], of: old, size: size, isInUse: false)], freezing: nil), attempt(8))
+
+        for copy in copies { #expect(status(copy.path).st_size == 1_049_088, "\(copy.file)") }
+    }
+
     @Test("a disk grows and never shrinks")
     func growsDisk() async throws {
         let scene = try await Scene()

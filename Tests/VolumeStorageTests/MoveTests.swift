@@ -69,6 +69,7 @@ struct MoveTests {
             attempt: attempt(9))
         await near.perform(.create(disk.original, size: disk.size), attempt(2))
         let file = try FileHandle(forWritingTo: URL(filePath: disk.original.path))
+        try file.truncate(atOffset: (7 << 20) + 512)
         try file.seek(toOffset: 3_000_001)
         try file.write(contentsOf: Data((0..<700_000).map { UInt8(truncatingIfNeeded: $0 % 251) }))
         let (there, back) = (MemoryStream(), MemoryStream())

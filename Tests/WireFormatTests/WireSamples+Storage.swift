@@ -27,7 +27,7 @@ extension WireSamples {
             .repository(repository, .overcommit(percent: 400)), .repository(repository, .emptyBin),
             .volume(volume, .rename(try #require(VolumeName("data")))), .volume(volume, .assign(.numbered(GroupID(4)))),
             .disksResolved(VirtualMachineID(7), server: ServerID(3), [DiskClaim(path: "/a", parts: [DiskPart("disk a")], files: ["/b"])]),
-            report(.done(StorageFindings(isFileKept: true))),
+            report(.done(StorageFindings(isFileKept: true, bytes: 512))),
             .repository(repository, .rename(try #require(RepositoryName("store")))), .repository(.numbered(RepositoryID(9)), .remove),
             .volume(volume, .resize(Mebibytes(1 << 20))), .volume(.numbered(VolumeID(7)), .approve(true)), .volume(volume, .approve(false)),
             .volume(volume, .delete), .template(template, .approve(true)), .template(.numbered(TemplateID(8)), .delete),

@@ -63,8 +63,12 @@ package struct DiskImageTool: Sendable {
                 ? PackageReader(of: file, limits) { stop.isOff }.bytes(of: member)
                 : file.part(at: member.offset, length: member.length, name: member.name)
             // The file must still be the one that was inspected. Any bytes are raw data.
-            if member.format != .raw, try ImageHeader(of: image).format != member.format { throw image.wasChanged }
-            let target = try DraftFile(draft, bytes: member.isCD ? member.length : Int64(member.size.count) << 20)
+            let header = member.format == .raw ? nil : try ImageHeader(of: image)
+            if let header, header.format != member.format { throw image.wasChanged }
+            // The copy of a GPT is in the last sector, so the disk keeps its exact length. An empty disk has only a size.
+            let exact = ((header?.bytes ?? member.length) + 511) / 512 * 512
+            let bytes = Mebibytes(roundingUp: exact) == member.size ? exact : Int64(member.size.count) << 20
+            let target = try DraftFile(draft, bytes: member.isCD ? member.length : bytes)
             if member.needsScratch {
                 guard let scratch else { preconditionFailure("a packed image needs a place for its copy") }
                 let copy = try DraftFile(scratch, bytes: (member.length + 511) / 512 * 512)

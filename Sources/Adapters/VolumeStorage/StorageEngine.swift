@@ -27,7 +27,8 @@ protocol StorageEngine: Sendable {
 
     /// Makes a draft of `bytes`, which reads as zeros.
     ///
-    /// - Parameter original: a volume of this repository. The draft shares its blocks if the storage can do that.
+    /// - Parameter original: a volume of this repository. The draft shares its blocks if the storage can do that. It keeps the
+    ///   exact length of the original, unless `bytes` adds at least a mebibyte.
     func makeDraft(_ file: String, as attempt: StorageAttempt, bytes: Int64, sharing original: String?) throws(StorageStop) -> VolumeDraft
 
     /// Returns the path at which another program makes a draft of `bytes`. A folder has no file there yet, and a thin pool has a device that
@@ -37,7 +38,7 @@ protocol StorageEngine: Sendable {
     /// Gives a complete draft its final name. Never replaces anything.
     ///
     /// - Parameters:
-    ///   - size: the draft becomes at least this large.
+    ///   - size: the draft is enlarged if its length, rounded up, is less.
     ///   - stop: checked at the last moment.
     func publish(
         _ volume: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
@@ -92,6 +93,12 @@ protocol StorageEngine: Sendable {
 
     /// Refuses work if `bytes` more would leave too little space for running machines.
     func requireSpace(for bytes: Int64) throws(StorageStop)
+}
+
+extension Mebibytes {
+    /// The length of a volume of this size that gets `length` bytes. The pool rounds sizes up, but a disk keeps its exact length unless
+    /// somebody enlarges it: the copy of its GPT is in the last sector.
+    func bytes(holding length: Int64) -> Int64 { length <= bytes && length > Swift.max(0, bytes - (1 << 20)) ? length : bytes }
 }
 
 /// A volume that does not have its final name yet.

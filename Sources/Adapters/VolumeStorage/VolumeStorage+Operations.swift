@@ -116,7 +116,7 @@ extension VolumeStorage {
     /// Makes the content of a new volume, and then gives the volume its name. After a failure no draft is left.
     ///
     /// - Parameters:
-    ///   - size: the volume becomes at least this large.
+    ///   - size: see `StorageEngine.publish`.
     ///   - fill: makes the draft and its content. Returns the digest if it knows one.
     func make(
         _ work: Work, size: Mebibytes, _ fill: () async throws(StorageStop) -> SHA256Digest?
@@ -144,13 +144,19 @@ extension VolumeStorage {
         } catch { return }
     }
 
-    func create(_ work: Work, _ size: Mebibytes) async throws(StorageStop) -> StorageFindings {
+    /// - Parameter length: the exact length of the disk that will be copied into the volume.
+    func create(_ work: Work, _ size: Mebibytes, holding length: Int64 = 0) async throws(StorageStop) -> StorageFindings {
         try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (_) throws(StorageStop) in
-                _ = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes, sharing: nil)
+                _ = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes(holding: length), sharing: nil)
             }
             return nil
         }
+    }
+
+    /// The exact length of a complete volume.
+    func length(of place: VolumePlace) async throws(StorageStop) -> Int64 {
+        try await threads.run { (_) throws(StorageStop) in try self.engine(for: place.repository).open(place.file).length() }
     }
 
     private func restore(_ work: Work, _ entry: String) async throws(StorageStop) -> StorageFindings {
@@ -173,7 +179,8 @@ extension VolumeStorage {
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
                 try source.requireSound(original, of: self.pool)
-                let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes, sharing: sibling)
+                let bytes = sibling == nil ? size.bytes(holding: try source.open(original.file).length()) : size.bytes
+                let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: bytes, sharing: sibling)
                 if draft.isShared { return }
                 let original = try source.open(original.file)
                 let length = try original.length()

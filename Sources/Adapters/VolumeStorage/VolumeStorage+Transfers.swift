@@ -109,9 +109,10 @@ extension VolumeStorage {
             }
         }
         let contents = try await inspect(file.path, work, kind)
-        let size = kind == .disk || kind == .templateDisk ? Mebibytes(roundingUp: try file.length()) : .zero
         var findings = try await threads.run { (stop) throws(StorageStop) in
-            try work.engine.publish(work.volume, as: work.attempt, size: size, digest: digest, stop)
+            // A guest sees only whole sectors.
+            if kind == .disk || kind == .templateDisk { try file.setLength((file.length() + 511) / 512 * 512) }
+            return try work.engine.publish(work.volume, as: work.attempt, size: .zero, digest: digest, stop)
         }
         findings.contents = contents
         return findings

@@ -9,6 +9,7 @@ extension WireStorageFindings {
         if let size = findings.size { mebibytes = Int64(size.count) }
         digest = WireField.data(findings.digest)
         isFileKept = findings.isFileKept
+        bytes = findings.bytes
         isFrozen = findings.isFrozen
         if let known = findings.backup { backup = WireBackupFindings(known) }
         if let known = findings.identity { identity = WireUuid(known) }
@@ -20,6 +21,7 @@ extension WireStorageFindings {
             size: hasMebibytes ? try WireField.size(mebibytes, "findings.mebibytes") : nil, digest: try WireField.expectedDigest(digest),
             identity: hasIdentity ? identity.model : nil, contents: hasContents ? try contents.model() : nil, isFileKept: isFileKept,
             isFrozen: isFrozen)
+        findings.bytes = bytes
         findings.backup = hasBackup ? try backup.model() : nil
         return findings
     }

@@ -90,7 +90,7 @@ extension WireVolumeState {
         createdAt = volume.createdAt.milliseconds
         wasReady = volume.wasReady
         isRaw = volume.isRaw
-        uploadBytes = volume.uploadBytes
+        fileBytes = volume.fileBytes
         if let machine = volume.madeWith { madeWith = machine.number }
         if let mark = volume.export { export = WireExportMark(mark) }
     }
@@ -106,7 +106,7 @@ extension WireVolumeState {
         (volume.createdAt, volume.madeWith) = (PoolTime(milliseconds: createdAt), hasMadeWith ? VirtualMachineID(madeWith) : nil)
         volume.wasReady = wasReady
         volume.isRaw = isRaw
-        volume.uploadBytes = uploadBytes
+        volume.fileBytes = fileBytes
         if hasExport { volume.export = try export.model() }
         return volume
     }

@@ -131,7 +131,7 @@ package enum StorageOperation: Hashable, Sendable {
     case download(VolumePlace, kind: VolumeKind, url: String, SHA256Digest?)
     /// Converts one disk image of an uploaded package to a raw volume.
     case importDisk(VolumePlace, from: VolumePlace, member: PackageMember)
-    /// Makes a file of an export. Its length is a whole number of mebibytes, and the findings have its digest.
+    /// Makes a file of an export. The findings have its length and its digest.
     case export(VolumePlace, from: [ExportSource], ExportRecipe)
     case writeFirstBoot(VolumePlace, FirstBoot)
     /// Writes the note of an existing file, and finds its size.
@@ -155,6 +155,8 @@ package enum StorageOperationResult: Hashable, Sendable {
 package struct StorageFindings: Hashable, Sendable {
     /// The size of the volume, or the space that a bin has freed. Nil for other operations.
     package var size: Mebibytes?
+    /// The exact length of the file of an export. 0 for other operations.
+    package var bytes: Int64
     package var digest: SHA256Digest?
     /// The identity of a prepared repository.
     package var identity: UniqueIdentifier?
@@ -169,8 +171,9 @@ package struct StorageFindings: Hashable, Sendable {
 
     package init(
         size: Mebibytes? = nil, digest: SHA256Digest? = nil, identity: UniqueIdentifier? = nil, contents: PackageContents? = nil,
-        isFileKept: Bool = false, isFrozen: Bool = false
+        isFileKept: Bool = false, isFrozen: Bool = false, bytes: Int64 = 0
     ) {
+        self.bytes = bytes
         self.isFrozen = isFrozen
         self.isFileKept = isFileKept
         self.size = size

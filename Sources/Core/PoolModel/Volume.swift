@@ -87,7 +87,7 @@ package struct Volume: Hashable, Sendable {
     package let repository: RepositoryID
     /// The path within the repository, or the name of the logical volume.
     package let file: String
-    /// The size that a virtual machine sees. For other kinds it is the size of the file, rounded up. 0 until it is known.
+    /// The size of the disk or of the file, rounded up. 0 until it is known.
     package var size: Mebibytes
     package var state: VolumeState
     /// The SHA-256 of an uploaded or downloaded file.
@@ -113,8 +113,8 @@ package struct Volume: Hashable, Sendable {
     package var wasReady = false
     /// Whether any data is accepted as its content.
     package var isRaw = false
-    /// The length of its upload. 0 for other origins.
-    package var uploadBytes: Int64 = 0
+    /// The length of its upload, or of the file of an export. 0 for other origins.
+    package var fileBytes: Int64 = 0
 
     /// The volume as a part of another message.
     package var mention: Message { .namedVolume(kind: kind, volume: name) }

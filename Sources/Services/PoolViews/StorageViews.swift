@@ -57,6 +57,7 @@ extension VolumeDocument {
             machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
         madeWith = volume.madeWith.flatMap { state.machine($0)?.name.text }
+        bytes = volume.export?.format != nil && volume.wasReady ? volume.fileBytes : nil
         export = volume.export.map {
             ExportDocument(
                 task: $0.task.number, vm: state.machine($0.machine)?.name.text, format: $0.format?.rawValue, device: $0.device,

@@ -17,15 +17,15 @@ package struct PackageLayout: Sendable {
     private static let connections = (0..<16).filter { $0 != 7 }
 
     private let hardware: ExportedHardware
-    private let sizes: [Mebibytes]
+    private let sizes: [Int64]
     private let seconds: Int64
     /// The beginning of all names. Machine names need no escapes in XML, and tar has room for 100 bytes.
     private var stem: String { String(hardware.name.text.prefix(80)) }
 
     /// - Parameters:
-    ///   - sizes: the sizes of the disks.
+    ///   - sizes: the sizes of the disks in bytes.
     ///   - seconds: the time of the files, since 1970.
-    package init(_ hardware: ExportedHardware, sizes: [Mebibytes], seconds: Int64) {
+    package init(_ hardware: ExportedHardware, sizes: [Int64], seconds: Int64) {
         self.hardware = hardware
         self.sizes = sizes
         self.seconds = seconds
@@ -77,7 +77,7 @@ package struct PackageLayout: Sendable {
         let files = lengths.enumerated().map { #"    <File ovf:href="\#(imageName($0))" ovf:id="file\#($0 + 1)" ovf:size="\#($1)"/>"# }
         let disks = sizes.enumerated().map { index, size in
             """
-                <Disk ovf:capacity="\(Int64(size.count) << 20)" ovf:diskId="disk\(index + 1)" ovf:fileRef="file\(index + 1)" \
+                <Disk ovf:capacity="\(size)" ovf:diskId="disk\(index + 1)" ovf:fileRef="file\(index + 1)" \
             ovf:format="http://www.vmware.com/interfaces/specifications/vmdk.html#streamOptimized"/>
             """
         }

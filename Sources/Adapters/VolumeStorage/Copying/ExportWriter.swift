@@ -17,7 +17,7 @@ struct ExportWriter: Sendable {
         guard let folder = work.engine as? FolderEngine, let first = disks.first else {
             throw .other("The repository cannot store the files of an export. Choose a repository that is a folder.")
         }
-        return try await storage.make(work, size: .zero) { () throws(StorageStop) in
+        var findings = try await storage.make(work, size: .zero) { () throws(StorageStop) in
             switch recipe.format {
             case .raw: try await copy(first)
             case .qcow2: try await convert(first, to: .qcow2, draft: .content, in: folder, progress: 0..<Self.written)
@@ -25,13 +25,13 @@ struct ExportWriter: Sendable {
             }
             return try await storage.threads.run { (stop) throws(StorageStop) in
                 let draft = try open(.content, in: folder)
-                // The pool stores sizes in mebibytes. All three formats allow zeros at their end.
-                let length = Mebibytes(roundingUp: try draft.length()).bytes
-                try draft.setLength(length)
+                let length = try draft.length()
                 let watch = WorkWatch(stop, progress: progress(Self.written..<1_000))
                 return try Self.digest(of: draft) { (_, offset) throws(StorageStop) in try watch.advance(to: offset, of: length) }
             }
         }
+        findings.bytes = try await storage.length(of: work.volume)
+        return findings
     }
 
     /// See `VolumePort.read`.
@@ -52,9 +52,9 @@ struct ExportWriter: Sendable {
     private func copy(_ disk: ExportSource) async throws(StorageStop) {
         let sibling = disk.place.repository == work.volume.repository ? disk.place.file : nil
         try await storage.threads.run { (stop) throws(StorageStop) in
-            let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: disk.size.bytes, sharing: sibling)
-            if draft.isShared { return }
             let source = try storage.engine(for: disk.place.repository).open(disk.place.file)
+            let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: source.length(), sharing: sibling)
+            if draft.isShared { return }
             try work.engine.requireSpace(for: source.status().allocatedBytes)
             let watch = WorkWatch(stop, progress: progress(0..<Self.written)) { () throws(StorageStop) in
                 try work.engine.requireSpace(for: 0)
@@ -80,7 +80,10 @@ struct ExportWriter: Sendable {
 
     /// QEMU writes a VMDK image only as a file of its own. So one image at a time is made beside the draft, and appended to it.
     private func pack(_ disks: [ExportSource], _ hardware: ExportedHardware, in folder: FolderEngine) async throws(StorageStop) {
-        let layout = PackageLayout(hardware, sizes: disks.map(\.size), seconds: Int64(time(nil)))
+        var sizes: [Int64] = []
+        // QEMU fills the last sector.
+        for disk in disks { sizes.append(PackageLayout.rounded(try await storage.length(of: disk.place))) }
+        let layout = PackageLayout(hardware, sizes: sizes, seconds: Int64(time(nil)))
         let draft = try await storage.threads.run { (_) throws(StorageStop) in
             try folder.makeDraft(work.file, as: work.attempt, bytes: layout.firstOffset, sharing: nil).file
         }

@@ -77,7 +77,7 @@ struct Snapshot: Sendable {
     {
         let (source, (clone, engine)) = (try OpenFile.disk(at: disk.path), part)
         guard try source.length() <= clone.size.bytes else { throw .tooLarge(clone.original.path, bytes: try source.length()) }
-        let draft = try engine.makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes, sharing: nil)
+        let draft = try engine.makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes(holding: source.length()), sharing: nil)
         let watch = WorkWatch(stop, progress: progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
         let result = Result { () throws(StorageStop) in
             try DiskCopy(source: source, target: draft.file, pace: pace, watch: watch, layout: disk.layout).run()

@@ -17,13 +17,15 @@ extension FolderEngine {
         let location = try make(file)
         let draft = try location.folder.make(DraftName(location.name, attempt).text)
         var isShared = false
+        var wanted = bytes
         if let original {
             let source = try open(original)
             let length = try source.status().bytes
             guard length <= bytes else { throw .tooLarge(source.path, bytes: length) }
             isShared = try CloningTrials.clone(source, to: draft)
+            wanted = Mebibytes(roundingUp: bytes).bytes(holding: length)
         }
-        try draft.setLength(bytes)
+        try draft.setLength(wanted)
         return VolumeDraft(file: draft, isShared: isShared)
     }
 
@@ -42,7 +44,7 @@ extension FolderEngine {
             guard let findings = try finish(location, volume.label, attempt.job) else { throw .cancelled }
             return findings
         }
-        if try draft.status().bytes < size.bytes { try draft.setLength(size.bytes) }
+        if try Mebibytes(roundingUp: draft.status().bytes) < size { try draft.setLength(size.bytes) }
         try draft.sync()
         let note = VolumeNote(volume.label, of: pool, job: attempt.job, digest: digest)
         try folder.write(SmallDocument.encode(note), to: DraftName(location.name, attempt, .note).text)

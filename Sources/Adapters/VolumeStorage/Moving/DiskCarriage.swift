@@ -67,9 +67,10 @@ private struct DiskSender: Sendable {
     /// Serves the tunnel while `work` runs an NBD client. Marks the end of the bytes only if `work` has succeeded.
     private func connected(_ work: () async throws -> Void) async {
         await tunnel.attempt {
+            let length = try await storage.length(of: disk.original)
             let listener = try tunnel.listen()
-            // The target starts its server after this byte. QEMU does not wait long for a client.
-            try await tunnel.link.outgoing.write([0])
+            // The target starts its server after these bytes. QEMU does not wait long for a client.
+            try await tunnel.link.outgoing.write(withUnsafeBytes(of: length.bigEndian) { [UInt8]($0) })
             let (worked, hasWorked) = AsyncStream.makeStream(of: Never.self)
             await withDiscardingTaskGroup { group in
                 group.addTask {
@@ -157,8 +158,8 @@ private struct DiskReceiver: Sendable {
 
     func receive() async throws {
         let engine = storage.engine(for: disk.copy.repository)
-        _ = try await storage.create(VolumeStorage.Work(engine: engine, volume: disk.copy, attempt: disk.attempt) { _ in }, disk.size)
-        guard try await tunnel.link.incoming.read() == [0] else { throw TransferFailure("The source server has sent no disk.") }
+        let work = VolumeStorage.Work(engine: engine, volume: disk.copy, attempt: disk.attempt) { _ in }
+        _ = try await storage.create(work, disk.size, holding: receiveLength())
         await withDiscardingTaskGroup { group in
             group.addTask {
                 await tunnel.attempt { try await storage.threads.run { (stop) throws(StorageStop) in try serve(engine, stop) } }
@@ -168,6 +169,14 @@ private struct DiskReceiver: Sendable {
             }
         }
         if tunnel.result == .done { try await tunnel.link.outgoing.finish() }
+    }
+
+    /// The exact length of the disk comes first, in 8 bytes. An NBD client sends nothing before its server has greeted it.
+    private func receiveLength() async throws -> Int64 {
+        var bytes: [UInt8] = []
+        while bytes.count < 8, let more = try await tunnel.link.incoming.read() { bytes += more }
+        guard bytes.count == 8 else { throw TransferFailure("The source server has sent no disk.") }
+        return bytes.reduce(Int64(0)) { $0 << 8 | Int64($1) }
     }
 
     /// Runs qemu-nbd until its client has gone. Zeros take no space.

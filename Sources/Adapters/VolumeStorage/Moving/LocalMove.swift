@@ -48,7 +48,7 @@ struct LocalMove {
         if adopted == nil {
             // The holes of the original must be holes of the copy. An earlier attempt may have written there.
             try await discard(place)
-            _ = try await storage.create(work, size)
+            _ = try await storage.create(work, size, holding: storage.length(of: original))
         }
         try await storage.threads.run { (stop) throws(StorageStop) in
             let mirror = if let adopted { adopted } else { try Self.begin(work, from: original, storage, guests, stop) }

@@ -179,7 +179,8 @@ struct ThinPoolEngine: StorageEngine {
         } else {
             try lvm.run(
                 [
-                    "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(max(1, bytes))b", "--name", name,
+                    "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(Mebibytes(roundingUp: max(1, bytes)).bytes)b", "--name",
+                    name,
                     "--thinpool",
                     lvm.pool, lvm.group,
                 ], to: "create the disk \"\(file)\"")

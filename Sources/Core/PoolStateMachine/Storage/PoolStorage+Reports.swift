@@ -115,6 +115,10 @@ extension PoolStorage {
         volume.state = .ready
         volume.wasReady = true
         volume.size = findings.size ?? volume.size
+        if volume.export?.format != nil {
+            let limit = Int64(volume.size.count) << 20
+            volume.fileBytes = findings.bytes > 0 ? min(findings.bytes, limit) : limit
+        }
         volume.digest = findings.digest ?? volume.digest
         volume.contents = findings.contents
         volume.reserved = .zero

@@ -156,7 +156,7 @@ struct VolumePlanner {
             reserved: content.space,
             changedAt: state.appliedIndex)
         (volume.createdAt, volume.isRaw) = (state.context.proposedAt, definition.isRaw)
-        if case .upload(let bytes, _) = definition.origin { volume.uploadBytes = bytes }
+        if case .upload(let bytes, _) = definition.origin { volume.fileBytes = bytes }
         try requireFreePath(of: volume, isAdopted: definition.origin.isAdopted)
         return PlannedVolume(volume: volume, origin: content.origin)
     }

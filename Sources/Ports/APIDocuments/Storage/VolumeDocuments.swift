@@ -19,6 +19,7 @@ package struct VolumeDocument: PageElement {
     package var template: String?
     package var contents: PackageContentsDocument?
     package var export: ExportDocument?
+    package var bytes: Int64?
     package var madeWith: String?
 
     package static let listKey = "volumes"
@@ -30,7 +31,7 @@ package struct VolumeDocument: PageElement {
             Field("kind", .volumeKind, "The kind of the volume."),
             Field("repository", .repositoryName, "The name of its repository."),
             Field("path", "The path under which servers open it, as in the `disk` list of a vm.cfg."),
-            Field("sizeMiB", "The size; 0 until it is known."),
+            Field("sizeMiB", "The size, rounded up; 0 until it is known."),
             Field("status", .volumeStatus, "Whether the volume can be used."),
             Field("cause", "A sentence about the cause of a failure; absent if there is none."),
             Field("task", "The task that works on it; absent if there is none."),
@@ -47,6 +48,7 @@ package struct VolumeDocument: PageElement {
             Field("template", .templateName, "The name of the template that has it; absent if there is none."),
             Field("contents", "The content of an uploaded package; absent until a server has looked."),
             Field("export", "The export that the volume belongs to; only for the kind `export`."),
+            Field("bytes", "The exact length; only for the complete file of an export."),
             Field(
                 "madeWith", .machineName,
                 "The name of the virtual machine that it was made with. It is deleted with the disks of that machine."),

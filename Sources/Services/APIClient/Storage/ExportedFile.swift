@@ -26,7 +26,7 @@ package struct ExportedFile {
     }
 
     /// The length in bytes.
-    package var length: Int64 { Int64(volume.sizeMiB) << 20 }
+    package var length: Int64 { volume.bytes ?? 0 }
     private var draft: String { "\(path).\(volume.sha256?.prefix(8) ?? "").part" }
 
     /// Refuses a path at which no new file can be made.

@@ -99,7 +99,7 @@ struct ExportDownload: Sendable {
         let servers = state.servers(seeing: repository)
         return Source(
             place: VolumePlace(volume, in: repository.place),
-            length: Int64(volume.size.count) << 20,
+            length: volume.fileBytes,
             tag: "\"\(volume.digest?.hexadecimal ?? volume.label.identity.description)\"",
             isHere: servers.contains { $0.id == context.answeredBy },
             others: servers.filter { $0.isSessionOpen && $0.isReachable }.map { MemberDocument($0) })

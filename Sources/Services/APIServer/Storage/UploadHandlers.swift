@@ -106,7 +106,7 @@ struct UploadHandlers: Handlers {
         let read = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
             // A tus client asks once more after the last byte.
             if let (task, volume) = try state.completeUpload(atPath: id) {
-                return ExpectedUpload(job: task, volume: volume.name, length: volume.uploadBytes, offset: volume.uploadBytes)
+                return ExpectedUpload(job: task, volume: volume.name, length: volume.fileBytes, offset: volume.fileBytes)
             }
             let (job, volume, length) = try state.upload(atPath: id)
             guard request.usable.sees(owner: volume.owner, group: volume.group) else {
@@ -195,7 +195,7 @@ extension PoolView {
     fileprivate func completeUpload(atPath text: String) throws(APIRefusal) -> (TaskID, Volume)? {
         let task = try task(atPath: text)
         guard task.state == .done, task.kind == .createVolume, case .volume(let id) = task.subject, let volume = volume(id),
-            volume.uploadBytes > 0
+            volume.fileBytes > 0
         else { return nil }
         return (task.id, volume)
     }

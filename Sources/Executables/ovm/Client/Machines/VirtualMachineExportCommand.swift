@@ -68,7 +68,7 @@ struct VirtualMachineExportCommand: AsyncParsableCommand {
                 let path = place.path(of: fileName(file.export?.device))
                 try await place.save(file, at: path, before: files.elements.dropFirst(index + 1).map(\.name), client)
                 try await client.settle(try await client.deleteVolume(file.name))
-                sentences.append("Saved \(path) (\(QuantityText.bytes(Int64(file.sizeMiB) << 20)), SHA-256 \(file.sha256 ?? "")).")
+                sentences.append("Saved \(path) (\(QuantityText.bytes(file.bytes ?? 0)), SHA-256 \(file.sha256 ?? "")).")
             }
             try console.confirm(files, sentences.joined(separator: "\n"))
         }
