@@ -25,6 +25,33 @@ struct DiskPartTests {
     }
 }
 
+@Suite("A disk twice in one machine")
+struct DoubleDiskTests {
+    @Test("a machine has one path twice only for reading", arguments: DiskAccess.allCases)
+    func refusesPath(access: DiskAccess) throws {
+        var scene = try PoolScene(servers: 1)
+        let definition = try PoolScene.definition(disks: [MachineDisk("/OVS/a.img", .read), MachineDisk("/OVS//a.img", access)])
+
+        let outcome = scene.apply(.createMachine(definition))
+
+        if access.isWritten { expectRefused(outcome, .invalidValue) } else { #expect(scene.state.machines.count == 1) }
+    }
+
+    @Test("a machine does not open its own disk through a link", arguments: [true, false])
+    func refusesLink(isInRepository: Bool) throws {
+        var scene = try PoolScene(servers: 1)
+        let paths = ["/OVS/a.img", "/OVS/link.img"]
+        let outcome = scene.apply(.createMachine(try PoolScene.definition(disks: paths.map { MachineDisk($0) })))
+        guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
+        try scene.start(id)
+        let parts = [DiskPart("file 7")]
+        let claims =
+            isInRepository ? [DiskClaim(path: paths[1], parts: parts, files: [paths[0]])] : paths.map { DiskClaim(path: $0, parts: parts) }
+
+        expectRefused(scene.apply(.disksResolved(id, server: PoolScene.one, claims), by: .server(PoolScene.one)), .volumeInUse)
+    }
+}
+
 @Suite("The room of a repository")
 struct RepositoryRoomTests {
     private func refusal(_ outcome: CommandOutcome) -> PoolRefusalType? {

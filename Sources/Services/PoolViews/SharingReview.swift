@@ -3,21 +3,14 @@ import PoolStateMachine
 package import VMConfigFile
 
 extension PoolView {
-    /// Warns about disks that another machine already has, or that the new machine has twice, as in a copied vm.cfg.
+    /// Warns about disks that another machine already has, as in a copied vm.cfg.
     /// They are reported only if they cannot be used at the same time.
     package func sharingWarnings(for configuration: DomainConfiguration, of machine: VirtualMachine) -> [ConfigurationWarning] {
-        let disks = machine.requirements.disks.enumerated().flatMap { position, disk in
-            warnings(for: disk, of: machine, after: machine.requirements.disks.prefix(position))
-        }
-
+        let disks = machine.requirements.disks.flatMap { warnings(for: $0, of: machine) }
         return Self.warnings(disks, at: "disk", configuration)
     }
 
-    private func warnings(for disk: MachineDisk, of machine: VirtualMachine, after former: some Sequence<MachineDisk>) -> [String] {
-        let path = StoragePath.normalized(disk.path)
-        if former.contains(where: { StoragePath.normalized($0.path) == path && !$0.access.allows(disk.access) }) {
-            return ["The disk \(disk.path) is listed twice, so the guest could damage its own data. Remove one of the two entries."]
-        }
+    private func warnings(for disk: MachineDisk, of machine: VirtualMachine) -> [String] {
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [
             """

@@ -20,6 +20,7 @@ extension Message {
     package static let diskHasTooManyDevices = Message(code: "disk-has-too-many-devices")
     package static let diskLeadsToPoolFile = Message(code: "disk-leads-to-pool-file")
     package static let diskQuotaExceeded = Message(code: "disk-quota-exceeded")
+    package static let diskUsedTwice = Message(code: "disk-used-twice")
     package static let diskUsedUnderOtherPath = Message(code: "disk-used-under-other-path")
     package static let diskWasResized = Message(code: "disk-was-resized")
     package static let disksChangedMeanwhile = Message(code: "disks-changed-meanwhile")

@@ -15,6 +15,7 @@ struct ClaimReview {
         guard claims.count <= PoolLimits.diskPaths, texts.allSatisfy({ $0.utf8.count <= PoolLimits.pathBytes }),
             claims.allSatisfy({ max($0.parts.count, $0.files.count) <= PoolLimits.claimParts })
         else { throw Refused(.invalidValue, .diskHasTooManyDevices(vm: machine.name)) }
+        let parts = Dictionary((claims + state.diskClaims[machine.id]).map { ($0.path, $0.parts) }) { new, _ in new }
         for claim in claims {
             let disks = machine.openDisks.filter { $0.path == claim.path }
             guard !disks.isEmpty, claim.parts.isEmpty || machine.placement?.server == server else {
@@ -23,6 +24,7 @@ struct ClaimReview {
             for disk in disks where !claim.parts.isEmpty {
                 try checkVolumes(of: claim, disk.access)
                 try checkOthers(claim, disk.access, machine, server)
+                try checkOwn(claim, disk.access, machine, parts)
             }
         }
     }
@@ -32,6 +34,19 @@ struct ClaimReview {
             let isSpoilt = access.isWritten && (volume.kind != .disk || state.storage.content.jobs.reading(volume.id) != nil)
             guard isSpoilt || !volume.state.isComplete else { continue }
             throw Refused(.volumeStateForbids, .diskLeadsToPoolFile(path: claim.path))
+        }
+    }
+
+    /// - Parameter known: the parts behind each of the machine's paths.
+    private func checkOwn(_ claim: DiskClaim, _ access: DiskAccess, _ machine: VirtualMachine, _ known: [String: [DiskPart]])
+        throws(Refused)
+    {
+        for disk in machine.openDisks where disk.path != claim.path && (access.isWritten || disk.access.isWritten) {
+            let parts = known[disk.path] ?? []
+            guard claim.files.contains(StoragePath.normalized(disk.path)) || parts.overlap(claim.parts, isOnOneServer: true) else {
+                continue
+            }
+            throw Refused(.volumeInUse, .diskUsedTwice(vm: machine.name, path: disk.path, alias: claim.path))
         }
     }
 

@@ -35,6 +35,7 @@ struct MachineReview {
         let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
         try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
         try HostAccessReview(state).requireOwnGroup(of: disks, for: machine)
+        try requireOnce(disks, in: machine)
         let known = former?.requirements.interfaces.map(\.address) ?? []
         try checkAddresses(of: machine, besides: known)
         // The pool starts such a machine by itself, and then asks for no quota.
@@ -43,6 +44,24 @@ struct MachineReview {
         guard state.formatVersion >= NetworkLimits.format else { return approval }
         approval.requirements.interfaces = try InterfaceReview(of: machine, state).complete(approval.requirements.interfaces)
         return approval
+    }
+
+    /// A guest takes two devices for two disks, and damages the data if it writes to one of them. `ClaimReview` finds new links.
+    private func requireOnce(_ added: [MachineDisk], in machine: VirtualMachine) throws(Refused) {
+        guard !added.isEmpty else { return }
+        // The claims of a stopped machine may name links that have changed since.
+        let claims = state.diskClaims[machine.id].filter { !$0.parts.isEmpty }
+        var accesses: [String: [DiskAccess]] = [:]
+        for disk in machine.requirements.disks {
+            let files = claims.first { $0.path == disk.path }?.files ?? []
+            for file in Set(files + [StoragePath.normalized(disk.path)]) { accesses[file, default: []].append(disk.access) }
+        }
+        for disk in added {
+            guard let found = accesses[StoragePath.normalized(disk.path)], found.count > 1, found.contains(where: \.isWritten) else {
+                continue
+            }
+            throw Refused(.invalidValue, .diskUsedTwice(vm: machine.name, path: disk.path))
+        }
     }
 
     /// Checks the vm.cfg and the cloud-init settings.

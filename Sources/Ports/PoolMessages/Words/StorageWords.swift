@@ -48,6 +48,10 @@ enum StorageWords {
         {added} more. => Delete disks or ISO files of the group, or ask an administrator for a larger quota[: `ovm group set {group} \
         --disk {mebibytes}M`].{@group-set {group}}
         """,
+        .diskUsedTwice: """
+        Virtual machine {vm} would have the disk {path} twice{alias?, also as {alias}}, so its guest could damage the data. => Give the \
+        machine this disk only once.[ `ovm vm disk detach` removes a disk that the machine has already.]
+        """,
         .diskUsedUnderOtherPath: """
         {user?Virtual machine {user}|Another virtual machine} uses the disk {path}, or a disk that the pool cannot tell from it. => \
         {user?Stop that machine first[: `ovm vm stop {user}`].{@vm-stop {user}}|Ask an administrator.}
