@@ -128,6 +128,25 @@ import Testing
         #expect(pool.table.jobs.last?.work == .check(readsAll: isDamaged))
     }
 
+    @Test(
+        "a backup names the kernel that it lacks, unless Xen brings it",
+        arguments: ["/boot/guest", "/usr/lib/grub-xen/grub-x86_64-xen.bin"])
+    func namesKernel(path: String) throws {
+        var pool = try Pool()
+        let plain = try PoolScene.definition("web")
+        let definition = MachineDefinition(
+            name: plain.name, uuid: plain.uuid, configuration: "name = 'web'\nmemory = 64\nkernel = '\(path)'",
+            requirements: plain.requirements, preferredServers: [])
+        let outcome = pool.scene.apply(.createMachine(definition))
+        guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
+
+        let task = try pool.backUp(id)
+        pool.end(task)
+
+        let cause = try #require(pool.scene.state.tasks[task]?.cause)
+        #expect(cause.includes(.backupLacksBootFiles(files: [path])) == (path == "/boot/guest"))
+    }
+
     @Test("a deleted backup is no longer the last good one")
     func forgetsResult() throws {
         var pool = try Pool()

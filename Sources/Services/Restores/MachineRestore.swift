@@ -145,6 +145,9 @@ package struct MachineRestore {
         _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, keepsNames: Bool,
         shares: Bool = false, present: [DiskConfiguration] = []
     ) throws(APIRefusal) {
+        for file in settings.ownBootFiles {
+            notes.append("The backup lacks the boot file \(APIRefusal.shown(file)). The machine starts only on a server that has it.")
+        }
         var disks: [DiskConfiguration] = []
         for var disk in settings.disks {
             let known = saved.disks.first { $0.device == disk.virtualDevice }

@@ -14,6 +14,7 @@ extension Message {
     package static let backupGivenUp = Message(code: "backup-given-up")
     package static let backupIsAmbiguous = Message(code: "backup-is-ambiguous")
     package static let backupIsComplete = Message(code: "backup-is-complete")
+    package static let backupLacksBootFiles = Message(code: "backup-lacks-boot-files")
     package static let backupIsLast = Message(code: "backup-is-last")
     package static let backupKeyInvalid = Message(code: "backup-key-invalid")
     package static let backupListFailed = Message(code: "backup-list-failed")

@@ -1,5 +1,6 @@
 import MachineLifecycle
 import PoolModel
+import VMConfigFile
 
 /// Applies the commands about backups, and keeps their jobs in step with machines and servers.
 ///
@@ -202,7 +203,7 @@ enum BackupCommands {
             }
         case .done(let findings):
             let cause = message(after: job.work, findings.backup ?? BackupFindings())
-            state.context.endTask(job.id, .done, cause: cause)
+            state.context.endTask(job.id, .done, cause: Message.sequence([cause, machine?.omissionOfBackup ?? .empty]).bounded)
             guard case .forget(let backups) = job.work, let task = state.tasks[job.id] else { return }
             let subject = task.owners.map { EventSubject(machine: nil, owner: $0.owner, group: $0.group) }
             let event = Message.backupsWereDeleted(count: backups.count, backups: backups.prefix(8).map { $0.prefix(8) })
@@ -217,5 +218,15 @@ enum BackupCommands {
         case .expire, .forget: .backupsAreDeleted(count: found.deleted)
         case .check(let readsAll): .backupTargetIsSound(all: readsAll)
         }
+    }
+}
+
+extension VirtualMachine {
+    /// Names the files that the machine needs and its backup lacks. A restore must not write to the server's own folders.
+    fileprivate var omissionOfBackup: Message {
+        do throws(DomainConfigurationError) {
+            let files = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings.ownBootFiles
+            return files.isEmpty ? .empty : .backupLacksBootFiles(files: files)
+        } catch { return .empty }
     }
 }

@@ -122,6 +122,14 @@ extension InterfaceConfiguration {
     }
 }
 
+extension DomainSettings {
+    /// The kernel and the ramdisk that somebody has put on the server for this machine. A boot loader finds them in the guest instead.
+    package var ownBootFiles: [String] {
+        guard bootloader?.isEmpty != false else { return [] }
+        return [kernel, ramdisk].compactMap { $0 }.filter { !$0.isEmpty && !XenFile.isKernel($0) }
+    }
+}
+
 /// The files that Xen installs on a server.
 package enum XenFile {
     private static let kernels = [

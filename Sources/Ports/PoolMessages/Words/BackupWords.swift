@@ -45,6 +45,9 @@ enum BackupWords {
         Backup {backup} is complete. It has read {read} and added {added}.{reading=unsupported? It has read all data, because this \
         storage cannot show what changed.}{reading=tracking-wrong? It has read all data, because the storage had not shown all changes.}
         """,
+        .backupLacksBootFiles: """
+        The machine boots from files of its server that the backup does not have: {files}. Keep a copy of them.
+        """,
         .backupIsLast: """
         Backup {backup} is the last one of "{name}". => If you will never need to restore it, force the deletion[: `ovm backup rm \
         {backup} --force`].
