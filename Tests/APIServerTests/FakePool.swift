@@ -11,6 +11,7 @@ actor FakePool: PoolGateway {
     private var watchers: [AsyncStream<LogIndex>.Continuation] = []
     private var writeAnswer: WriteAnswer?
     private var sequel: PoolCommand?
+    private var rival: PoolCommand?
     private var readRefusal: String?
     private var linearizableRefusal: String?
     private var staleAge: Duration?
@@ -32,6 +33,8 @@ actor FakePool: PoolGateway {
         _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?
     ) async -> GatewayWrite {
         if let writeAnswer { return GatewayWrite(answer: writeAnswer, context: context()) }
+        if let rival { apply(rival, Scene.admin) }
+        rival = nil
         let outcome = apply(command, principal, reason: reason, idempotency: idempotency, expected: expected)
         let index = state.appliedIndex
         if let sequel { apply(sequel, Scene.admin) }
@@ -110,6 +113,9 @@ actor FakePool: PoolGateway {
     func answerWrites(with answer: WriteAnswer?) { writeAnswer = answer }
     /// Applies this command directly after the next write, before the writer reads the state.
     func follow(nextWriteWith command: PoolCommand) { sequel = command }
+
+    /// Applies this command directly before the next write, after the writer has read the state.
+    func precede(nextWriteWith command: PoolCommand) { rival = command }
     func refuseReads(_ cause: String?) { readRefusal = cause }
     func refuseLinearizableReads(_ cause: String) { linearizableRefusal = cause }
     func setStaleAge(_ age: Duration?) { staleAge = age }

@@ -208,6 +208,7 @@ extension PoolState {
         case .changeSettings: pool == nil ? nil : settings.changedAt
         case .backup(.backUp(let machine, _, _)): self.machine(machine)?.changedAt
         case .backup(.putPlan(let plan, false)): backups.plans[plan.name]?.changedAt
+        case .backup(.putTarget(let target, false)): backups.targets[target.name]?.changedAt
         case .network(.change(let name, _)), .network(.delete(let name)): networks[name.text]?.changedAt
         case .cancelTask(let task): tasks[task]?.changedAt
         case .rule(.numbered(let rule), _): rules[rule]?.changedAt

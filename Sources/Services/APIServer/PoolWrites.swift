@@ -20,6 +20,9 @@ struct Written: Sendable {
 
 /// Proposes the commands of requests, and reads the state after them.
 final class PoolWrites: Sendable {
+    /// One of the writers of an object succeeds in each round of `change`.
+    private static let attempts = 16
+
     private let pool: PoolAccess
     private let clock: any ClockPort
     private let callers: Callers
@@ -81,6 +84,25 @@ final class PoolWrites: Sendable {
             audit.recordUnknownOutcome(of: command, by: principal, request)
             throw .outcomeUnknown(cause.words)
         }
+    }
+
+    /// Writes a command that repeats values of an object, without undoing a change that somebody makes at the same time.
+    ///
+    /// - Parameter make: reads the object, and returns the command with the version that it has read. It runs again after a conflict.
+    func change(
+        for request: APIRequest, body: [UInt8]? = nil, _ make: () async throws(APIRefusal) -> (PoolCommand, LogIndex)
+    ) async throws(APIRefusal) -> Written {
+        let principal = try await callers.caller(of: request).principal
+        let demanded = try await expectedVersion(request)
+        for _ in 0..<Self.attempts {
+            let (command, version) = try await make()
+            do throws(APIRefusal) {
+                return try await write(command, principal: principal, for: request, body: body, expected: demanded ?? version)
+            } catch {
+                guard demanded == nil, error.problem.refusal == PoolRefusalType.changedMeanwhile.rawValue else { throw error }
+            }
+        }
+        throw .tooMany("Too many requests change this object at the same time.", wait: .seconds(2))
     }
 
     /// Returns the refusal that a command would get now. It costs as much as a write, so it counts as one.

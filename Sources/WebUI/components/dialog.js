@@ -321,3 +321,9 @@ export function Menu({ label, icon = "more", items, isHidden, children }) {
     </div>
   `;
 }
+
+/**
+ * Leaves a value out of a request if the form has begun with it. So the form undoes no change that somebody has made meanwhile.
+ * @template Value @param {Value} value @param {unknown} former
+ */
+export const ifChanged = (value, former) => (JSON.stringify(value) === JSON.stringify(former) ? undefined : value);

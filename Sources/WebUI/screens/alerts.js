@@ -6,7 +6,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Field, FormDialog } from "../components/dialog.js";
+import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { RemedyButton } from "../components/remedy.js";
 
@@ -56,21 +56,21 @@ const WayList = ({ ways, server }) => html`
 `;
 
 /** @param {{ settings: API.AlertSettings, onClose: () => void }} props */
-function DeliveryDialog({ settings, onClose }) {
+function DeliveryDialog({ settings: present, onClose }) {
+  // The changes are relative to the settings as they were when the form opened.
+  const [settings] = useState(present);
   const [isPosting, setIsPosting] = useState(settings.hasWebhook);
-  // The form must not delete a webhook that it has never shown.
-  const [wasPosting] = useState(settings.hasWebhook);
   // The pool never shows a secret, so an empty field keeps the stored one.
   const submit = (/** @type {Form} */ form) =>
     request("PATCH", "/alerts/settings", {
       body: {
-        mailTo: form.get("to").split(/[\s,]+/).filter(Boolean),
-        mailFrom: form.get("from").trim(),
-        mailServer: form.get("server").trim(),
-        mailUser: form.get("user").trim(),
+        mailTo: ifChanged(form.get("to").split(/[\s,]+/).filter(Boolean), settings.mailTo),
+        mailFrom: ifChanged(form.get("from").trim(), settings.mailFrom ?? ""),
+        mailServer: ifChanged(form.get("server").trim(), settings.mailServer ?? ""),
+        mailUser: ifChanged(form.get("user").trim(), settings.mailUser ?? ""),
         mailPassword: form.get("password") || undefined,
-        webhook: isPosting ? form.get("webhook").trim() || undefined : wasPosting ? "" : undefined,
-        proxy: isPosting ? form.get("proxy").trim() : undefined,
+        webhook: isPosting ? form.get("webhook").trim() || undefined : settings.hasWebhook ? "" : undefined,
+        proxy: isPosting ? ifChanged(form.get("proxy").trim(), settings.proxy ?? "") : undefined,
       },
     });
   return html`

@@ -5,7 +5,7 @@ import { menuItem } from "../base/dangers.js";
 import { count } from "../base/words.js";
 import { Button, Card, Empty, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { Check, Field, FormDialog, Menu, ifChanged } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 
 const DAYS = /** @type {const} */ (["mon", "tue", "wed", "thu", "fri", "sat", "sun"]);
@@ -32,20 +32,22 @@ function PlanDialog({ plan, targets, onClose }) {
   /** @type {API.BackupRetention} */
   const keep = plan?.keep ?? { daily: 7, weekly: 4 };
   const submit = (/** @type {Form} */ form) => {
+    // An empty field must not select all machines by mistake, so that has a choice of its own.
+    const tags = isForAll ? [] : form.get("tags").split(/[\s,]+/).filter(Boolean);
+    const isSameRetention = plan && COUNTS.every((kind) => Number(form.get(kind)) === keep[kind]);
     const body = {
-      // An empty field must not select all machines by mistake, so that has a choice of its own.
-      tags: isForAll ? [] : form.get("tags").split(/[\s,]+/).filter(Boolean),
-      targets: form.getAll("targets"),
-      at: form.get("at"),
-      everyHours: /** @type {API.BackupPlan["everyHours"]} */ (Number(form.get("hours"))),
-      days: /** @type {API.BackupPlan["days"]} */ (form.getAll("days")),
-      timeZone: form.get("zone").trim(),
-      keep: Object.fromEntries(COUNTS.map((kind) => [kind, Number(form.get(kind))])),
-      freeze: form.has("freeze"),
-      test: isTesting,
-      testText: form.get("text") || undefined,
-      testTimeoutSeconds: Number(form.get("seconds")) || undefined,
-      alertAfterHours: Number(form.get("alert")) === plan?.alertAfterHours ? undefined : Number(form.get("alert")),
+      tags: ifChanged(tags, plan?.tags),
+      targets: ifChanged(form.getAll("targets"), plan && targets.filter((name) => plan.targets.includes(name))),
+      at: ifChanged(form.get("at"), plan?.at),
+      everyHours: ifChanged(/** @type {API.BackupPlan["everyHours"]} */ (Number(form.get("hours"))), plan?.everyHours),
+      days: ifChanged(/** @type {API.BackupPlan["days"]} */ (form.getAll("days")), plan?.days),
+      timeZone: ifChanged(form.get("zone").trim(), plan?.timeZone),
+      keep: isSameRetention ? undefined : Object.fromEntries(COUNTS.map((kind) => [kind, Number(form.get(kind))])),
+      freeze: ifChanged(form.has("freeze"), plan?.freeze),
+      test: ifChanged(isTesting, plan?.test),
+      testText: ifChanged(form.get("text") || undefined, plan?.testText),
+      testTimeoutSeconds: ifChanged(Number(form.get("seconds")) || undefined, plan?.testTimeoutSeconds),
+      alertAfterHours: ifChanged(Number(form.get("alert")), plan?.alertAfterHours),
     };
     if (plan) return request("PATCH", `/backup-plans/${part(plan.name)}`, { body });
     return request("POST", "/backup-plans", { body: { ...body, name: form.get("name").trim() } });

@@ -7,7 +7,7 @@ import { count, fullMoment, withRemedy } from "../base/words.js";
 import { BACKUP_LOOKS, MOST_ROWS } from "../components/backup-parts.js";
 import { Button, Card, Empty, ProblemBox, Progress, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { Check, Field, FormDialog, Menu, ifChanged } from "../components/dialog.js";
 import { useConfirmation } from "../components/host-settings.js";
 import { Icon, Status } from "../components/icon.js";
 import { RepositoryField } from "../components/owner-fields.js";
@@ -138,7 +138,12 @@ function ChangeDialog({ target, onClose }) {
   const [address, setAddress] = useState(target.address);
   const submit = (/** @type {Form} */ form) =>
     request("PATCH", `/backup-targets/${part(target.name)}`, {
-      body: { ...accessIn(form), address: address.trim(), key: form.get("key").trim() || undefined },
+      body: {
+        ...accessIn(form),
+        address: ifChanged(address.trim(), target.address),
+        compress: ifChanged(form.has("compress"), target.compress),
+        key: form.get("key").trim() || undefined,
+      },
     });
   return html`
     <${FormDialog} title=${`Change target ${target.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>

@@ -6,21 +6,22 @@ import { part, request } from "../base/api.js";
 import { count } from "../base/words.js";
 import { Button, Card, Facts, IconButton } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog } from "../components/dialog.js";
+import { Check, Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { describeKey, useAccountKeys } from "../components/network-parts.js";
 
 /** @param {{ machine: API.Machine, settings?: API.CloudInit, onClose: () => void }} props */
-function SettingsDialog({ machine, settings, onClose }) {
+function SettingsDialog({ machine, settings: present, onClose }) {
+  const [settings] = useState(present);
   const { value: own } = useAccountKeys();
   const [keys, setKeys] = useState(settings?.keys.join("\n"));
   const [isRemoving, setIsRemoving] = useState(false);
   const submit = (/** @type {Form} */ form) => {
     /** @type {API.CloudInitSettings} */
     const body = {
-      hostName: form.get("host").trim() || undefined,
-      user: form.get("user").trim() || undefined,
-      keys: keys === undefined ? undefined : linesOf(keys),
-      nameServers: listOf(form.get("names")),
+      hostName: ifChanged(form.get("host").trim() || undefined, settings?.hostName),
+      user: ifChanged(form.get("user").trim() || undefined, settings?.user),
+      keys: keys === undefined ? undefined : ifChanged(linesOf(keys), settings?.keys),
+      nameServers: ifChanged(listOf(form.get("names")), settings?.nameServers),
       userData: isRemoving ? "" : form.get("data").trim() ? form.get("data") : undefined,
     };
     return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/cloud-init`, { body }));

@@ -7,7 +7,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
+import { Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { OwnAccount } from "./own-account.js";
 
@@ -103,12 +103,12 @@ function GroupDialog({ group, onClose }) {
     const name = form.get("name");
     /** @type {API.ChangeGroup} */
     const limits = {
-      memoryLimitMiB: Number(form.get("memory")) * 1024,
-      virtualCPULimit: Number(form.get("cpus")),
-      diskLimitMiB: Number(form.get("disk")),
+      memoryLimitMiB: ifChanged(Number(form.get("memory")) * 1024, group?.memoryLimitMiB ?? 0),
+      virtualCPULimit: ifChanged(Number(form.get("cpus")), group?.virtualCPULimit ?? 0),
+      diskLimitMiB: ifChanged(Number(form.get("disk")), group?.diskLimitMiB ?? 0),
     };
     if (!group) return request("POST", "/groups", { body: { ...limits, name } });
-    return request("PATCH", `/groups/${part(group.name)}`, { body: { ...limits, name: name === group.name ? undefined : name } });
+    return request("PATCH", `/groups/${part(group.name)}`, { body: { ...limits, name: ifChanged(name, group.name) } });
   };
   return html`
     <${FormDialog}

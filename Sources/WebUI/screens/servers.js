@@ -8,7 +8,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, digits, percent, serverStatus, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Field, FormDialog } from "../components/dialog.js";
+import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
 import { Rows } from "../components/rows.js";
@@ -141,7 +141,7 @@ function ChangeRuleDialog({ rule, onClose }) {
   const send = (/** @type {Form} */ form) => {
     const [machines, tags] = [listOf(form.get("machines")), listOf(form.get("tags"))];
     const body = {
-      strength: /** @type {API.Rule["strength"]} */ (form.get("strength")),
+      strength: ifChanged(/** @type {API.Rule["strength"]} */ (form.get("strength")), rule.strength),
       ...{ addMachines: without(machines, rule.machines), removeMachines: without(rule.machines, machines) },
       ...{ addTags: without(tags, rule.tags), removeTags: without(rule.tags, tags) },
     };

@@ -39,8 +39,10 @@ const difference = (before, after) => [
 
 /** @param {{ settings: API.PoolSettings, onClose: () => void }} props */
 function SettingsDialog({ settings, onClose }) {
+  // A path that somebody adds meanwhile must not count as removed.
+  const [paths] = useState(settings.allowedDiskPaths ?? []);
   const submit = (/** @type {Form} */ form) => {
-    const [added, removed] = difference(settings.allowedDiskPaths ?? [], lines(form.get("paths")));
+    const [added, removed] = difference(paths, lines(form.get("paths")));
     /** @type {API.ChangeSettings} */
     const changes = {
       overcommitRatio: Number(form.get("ratio")),
@@ -81,7 +83,7 @@ function SettingsDialog({ settings, onClose }) {
         label="User disk paths, one on each line"
         name="paths"
         rows="3"
-        value=${settings.allowedDiskPaths?.join("\n")}
+        value=${paths.join("\n")}
         help="Users may use every file there as a disk."
       />
       <${Check} name="time" label="Correct the time of the pool" help="Only after a wrong clock has put it ahead." />

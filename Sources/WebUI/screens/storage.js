@@ -9,7 +9,7 @@ import { beginUpload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
+import { Check, Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
 import { FileChoice, PACKAGE_FILES, joined, plainName } from "../components/file-choice.js";
 import { Icon, Status } from "../components/icon.js";
@@ -291,7 +291,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           onClose=${() => setDialog(null)}
           onSubmit=${(form) =>
             request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
-              body: { name: form.get("name"), group: form.get("group") || undefined },
+              body: { name: form.get("name"), group: ifChanged(form.get("group") || undefined, dialog.volume.group) },
             })
           }>
           <${Field} label="Name" name="name" value=${dialog.volume.name} required data-focus help="Its file keeps its path." />

@@ -145,6 +145,30 @@ struct BackupRouteTests {
         #expect(try await scene.send("POST", "/v1/vms/web01/backups", as: "ulla").status == 202)
     }
 
+    @Test("a change of a plan, a quota or a role keeps the change that came between its read and its write")
+    func keepsBothChanges() async throws {
+        let scene = try await scene()
+        _ = try await scene.send("POST", "/v1/backup-plans", #"{"name": "p", "tags": []}"#)
+        let state = await scene.gateway.state
+        let group = try #require(state.groups.values.first)
+        var rival = try #require(state.backups.plansInOrder.first).definition
+        rival.retention = BackupRetention(last: 9)
+        var quota = GroupQuota()
+        quota.virtualCPUs = 7
+        let key = ["idempotency-key": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10"]
+
+        await scene.gateway.precede(nextWriteWith: .backup(.putPlan(rival, isNew: false)))
+        let plan: BackupPlanDocument = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"at": "03:30"}"#, headers: key).document()
+        await scene.gateway.precede(nextWriteWith: .group(.numbered(group.id), .setQuota(quota)))
+        let limits: GroupDocument = try await scene.send("PATCH", "/v1/groups/\(group.name.text)", #"{"diskLimitMiB": 99}"#).document()
+        await scene.gateway.precede(nextWriteWith: .account(.named("ulla"), .setRole(.viewer, seesWholePool: false)))
+        let account: AccountDocument = try await scene.send("PATCH", "/v1/accounts/ulla", #"{"seesWholePool": true}"#).document()
+
+        #expect(plan.at == "03:30" && plan.keep.last == 9)
+        #expect(limits.diskLimitMiB == 99 && limits.virtualCPULimit == 7)
+        #expect(account.role == "viewer" && account.seesWholePool)
+    }
+
     @Test("each wrong value of a plan is refused, and the pool counts the machines without one")
     func checksPlans() async throws {
         let scene = try await scene()

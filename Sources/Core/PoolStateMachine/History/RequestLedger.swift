@@ -97,6 +97,8 @@ struct RequestLedger: Sendable {
             switch refusal.type {
             // A client that is not allowed to write must not fill the table for the others.
             case .idempotencyKeyReused, .tooManyRequests, .notAllowed, .noPool: return
+            // The writer may read the object again, and retry with the same key. An old version never matches later.
+            case .changedMeanwhile where entry.expected != nil: return
             default: break
             }
         }

@@ -73,21 +73,29 @@ struct AccountHandlers: Handlers {
         let now = clock.now().wall
         let present = try await reads.look(request, .linearizable, Self.account(request.parameter("name"), for: caller, at: now))
         var newest = present
-        var changes = try Self.changes(wanted, of: present.document)
+        var changes = try Self.changes(wanted)
         if let subject = wanted.ssoSubject { changes.append(.setExternalIdentity(try await identity(subject))) }
+        let changesRole = wanted.role != nil || wanted.seesWholePool != nil
+        if changesRole {
+            let view = Self.account(request.parameter("name"), for: caller, at: now)
+            let written = try await writes.change(for: request) { () async throws(APIRefusal) in
+                let (former, version) = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
+                    (try view(state, context), try state.account(atPath: request.parameter("name")).changedAt)
+                }.document
+                let role = try Self.role(wanted.role ?? former.role)
+                return (.account(account, .setRole(role, seesWholePool: wanted.seesWholePool ?? former.seesWholePool)), version)
+            }
+            newest = try await writes.lookAfter(written, view)
+        }
         for (number, change) in changes.enumerated() {
-            let written = try await writes.write(.account(account, change), for: request.part(number))
+            let written = try await writes.write(.account(account, change), for: request.part(changesRole ? number + 1 : number))
             newest = try await writes.lookAfter(written, Self.account(request.parameter("name"), for: caller, at: now))
         }
         return Reply(newest.document, newest)
     }
 
-    private static func changes(_ wanted: ChangeAccountRequest, of present: AccountDocument) throws(APIRefusal) -> [AccountRequest] {
+    private static func changes(_ wanted: ChangeAccountRequest) throws(APIRefusal) -> [AccountRequest] {
         var changes: [AccountRequest] = []
-        if wanted.role != nil || wanted.seesWholePool != nil {
-            let role = try role(wanted.role ?? present.role)
-            changes.append(.setRole(role, seesWholePool: wanted.seesWholePool ?? present.seesWholePool))
-        }
         let (added, removed) = (try References.groups(wanted.addGroups ?? []), try References.groups(wanted.removeGroups ?? []))
         if !added.isEmpty || !removed.isEmpty { changes.append(.setGroups(add: added, remove: removed)) }
         if wanted.isPermanent == true {

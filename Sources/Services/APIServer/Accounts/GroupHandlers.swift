@@ -44,18 +44,21 @@ struct GroupHandlers: Handlers {
     /// Changes the limits, and then the name, each with a command of its own.
     func changeGroup(_ request: APIRequest, _ wanted: ChangeGroupRequest) async throws(APIRefusal) -> Reply<GroupDocument> {
         let name = request.parameter("name")
-        var changes: [GroupRequest] = []
-        if wanted.memoryLimitMiB != nil || wanted.virtualCPULimit != nil || wanted.diskLimitMiB != nil {
-            let former = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.group(atPath: name).quota }
-            let quota = try Self.quota(former.document, wanted.memoryLimitMiB, wanted.virtualCPULimit, wanted.diskLimitMiB)
-            changes.append(.setQuota(quota))
-        }
-        if let name = wanted.name { changes.append(.rename(try Self.newGroupName(name))) }
+        let newName = try wanted.name.map { (text) throws(APIRefusal) in try Self.newGroupName(text) }
         var newest: Reading<GroupDocument>?
-        for (number, change) in changes.enumerated() {
-            let written = try await writes.write(.group(try References.group(named: name), change), for: request.part(number))
-            let present = if case .rename(let new) = change { new.text } else { name }
-            newest = try await writes.lookAfter(written, Self.group(present))
+        if wanted.memoryLimitMiB != nil || wanted.virtualCPULimit != nil || wanted.diskLimitMiB != nil {
+            let written = try await writes.change(for: request) { () async throws(APIRefusal) in
+                let read = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.group(atPath: name) }
+                let group = read.document
+                let quota = try Self.quota(group.quota, wanted.memoryLimitMiB, wanted.virtualCPULimit, wanted.diskLimitMiB)
+                return (.group(.named(group.name), .setQuota(quota)), group.changedAt)
+            }
+            newest = try await writes.lookAfter(written, Self.group(name))
+        }
+        if let newName {
+            let command = PoolCommand.group(try References.group(named: name), .rename(newName))
+            let written = try await writes.write(command, for: request.part(newest == nil ? 0 : 1))
+            newest = try await writes.lookAfter(written, Self.group(newName.text))
         }
         guard let newest else { return try await reads.answer(request, Self.group(name)) }
         return Reply(newest.document, newest)

@@ -49,18 +49,25 @@ struct BackupPlanHandlers: Handlers {
         change.testTimeoutSeconds = wanted.testTimeoutSeconds
         (change.freeze, change.alertAfterHours) = (wanted.freeze, wanted.alertAfterHours)
         let plan = try await changed(usual, by: change)
-        return try await write(.putPlan(plan, isNew: true), about: plan, request)
+        return try await answer(after: try await writes.write(.backup(.putPlan(plan, isNew: true)), for: request), plan.name, isNew: true)
     }
 
     func changeBackupPlan(_ request: APIRequest, _ wanted: ChangeBackupPlanRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
-        let plan = try await changed(try await plan(of: request), by: wanted)
-        return try await write(.putPlan(plan, isNew: false), about: plan, request)
+        let name = try BackupHandlers.name(request.parameter("name"))
+        let written = try await writes.change(for: request) { () async throws(APIRefusal) in
+            let state = try await self.state(for: request)
+            let former = try Self.plan(name, in: state)
+            return (.backup(.putPlan(try await changed(former.definition, by: wanted), isNew: false)), former.changedAt)
+        }
+        return try await answer(after: written, name)
     }
 
     func runBackupPlan(_ request: APIRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
-        let plan = try await plan(of: request)
+        let state = try await state(for: request)
+        let plan = try Self.plan(try BackupHandlers.name(request.parameter("name")), in: state).definition
         let minute = clock.now().wall.milliseconds / 60_000 + (await offset(of: plan.schedule) ?? 0)
-        return try await write(.runPlan(plan.name, minute: min(max(0, minute), BackupRun.slots.upperBound)), about: plan, request)
+        let command = BackupCommand.runPlan(plan.name, minute: min(max(0, minute), BackupRun.slots.upperBound))
+        return try await answer(after: try await writes.write(.backup(command), for: request), plan.name)
     }
 
     func removeBackupPlan(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
@@ -71,22 +78,21 @@ struct BackupPlanHandlers: Handlers {
         return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
     }
 
-    private func plan(of request: APIRequest) async throws(APIRefusal) -> BackupPlanDefinition {
-        let name = try BackupHandlers.name(request.parameter("name"))
-        guard let plan = try await state(for: request).backupPlans.first(where: { $0.name == name }) else {
+    private static func plan(_ name: BackupName, in state: PoolView) throws(APIRefusal) -> BackupPlan {
+        guard let plan = state.backupPlans.first(where: { $0.name == name }) else {
             throw APIRefusal(PoolRefusal(.backupNotFound, .noSuchBackupPlan(plan: name)))
         }
-        return plan.definition
+        return plan
     }
 
-    private func write(_ command: BackupCommand, about plan: BackupPlanDefinition, _ request: APIRequest) async throws(APIRefusal)
+    private func answer(after written: Written, _ name: BackupName, isNew: Bool = false) async throws(APIRefusal)
         -> Reply<BackupPlanDocument>
     {
-        let read = try await writes.lookAfter(try await writes.write(.backup(command), for: request)) { state, _ throws(APIRefusal) in state
-        }
-        let shown = await document(of: plan, read.document, showsTargets: true)
-        guard case .putPlan(_, isNew: true) = command else { return Reply(shown, read) }
-        return Reply(shown, read, status: 201, headers: [.location(BackupAPI.removeBackupPlan.path(plan.name.text))])
+        let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in (try Self.plan(name, in: state), state) }
+        let (plan, state) = read.document
+        let shown = await document(of: plan.definition, state, showsTargets: true)
+        guard isNew else { return Reply(shown, read) }
+        return Reply(shown, read, status: 201, headers: [.location(BackupAPI.removeBackupPlan.path(name.text))])
     }
 
     // MARK: Values

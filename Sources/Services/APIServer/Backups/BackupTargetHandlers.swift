@@ -59,29 +59,38 @@ struct BackupTargetHandlers: Handlers {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetHasOtherName(name: twin.name)))
         }
         let differences = try await claim(target, after: nil, takesOver: wanted.takeOver == true, mayBeNew: wanted.create == true, request)
-        let reply = try await put(target, isNew: true, request)
+        let written = try await writes.write(.backup(.putTarget(target, isNew: true)), for: request, body: Self.body(name, access.address))
         await record(differences, about: name)
-        return reply
+        return try await answer(after: written, name, isNew: true, request)
     }
 
     func changeBackupTarget(
         _ request: APIRequest, _ wanted: ChangeBackupTargetRequest
     ) async throws(APIRefusal) -> Reply<BackupTargetDocument> {
-        let targets = try await targets(for: request)
         let name = try BackupHandlers.name(request.parameter("name"))
-        guard let access = await api.backups?.access(to: name), let former = targets.first(where: { $0.name == name }) else {
-            throw Self.absence(of: name)
-        }
         try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
-        var target = try await open(name, try access.changed(by: wanted), mayCreate: false)
-        target.isReadOnly = wanted.readOnly ?? (former.definition.isReadOnly && wanted.takeOver != true)
-        guard target.identity == former.definition.identity else {
-            throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetIsOther(name: name)))
+        // The end of each job changes the version too. A retry that opened the target again could be too late each time.
+        var opened: BackupTargetDefinition?
+        var differences = TargetReport()
+        let written = try await writes.change(for: request, body: Self.body(name, wanted.address ?? "")) { () async throws(APIRefusal) in
+            guard let former = try await targets(for: request).first(where: { $0.name == name }),
+                let access = try await api.backups?.access(to: name)?.changed(by: wanted)
+            else { throw Self.absence(of: name) }
+            let isReadOnly = wanted.readOnly ?? (former.definition.isReadOnly && wanted.takeOver != true)
+            if let opened, opened.access == access, opened.isReadOnly == isReadOnly {
+                return (.backup(.putTarget(opened, isNew: false)), former.changedAt)
+            }
+            var target = try await open(name, access, mayCreate: false)
+            target.isReadOnly = isReadOnly
+            guard target.identity == former.definition.identity else {
+                throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetIsOther(name: name)))
+            }
+            differences = try await claim(target, after: former, takesOver: wanted.takeOver == true, request)
+            opened = target
+            return (.backup(.putTarget(target, isNew: false)), former.changedAt)
         }
-        let differences = try await claim(target, after: former, takesOver: wanted.takeOver == true, request)
-        let reply = try await put(target, isNew: false, request)
         await record(differences, about: name)
-        return reply
+        return try await answer(after: written, name, isNew: false, request)
     }
 
     func checkBackupTarget(_ request: APIRequest, _ wanted: CheckBackupTargetRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
@@ -173,15 +182,15 @@ struct BackupTargetHandlers: Handlers {
     }
 
     /// The pool stores a digest of the request beside its idempotency key. No secret goes into that digest.
-    private func put(_ target: BackupTargetDefinition, isNew: Bool, _ request: APIRequest) async throws(APIRefusal)
+    private static func body(_ name: BackupName, _ address: String) -> [UInt8] { Array("\(name) \(address)".utf8) }
+
+    private func answer(after written: Written, _ name: BackupName, isNew: Bool, _ request: APIRequest) async throws(APIRefusal)
         -> Reply<BackupTargetDocument>
     {
-        let location = APIReply.Header.location(BackupAPI.removeBackupTarget.path(target.name.text))
-        return try await writes.write(
-            .backup(.putTarget(target, isNew: isNew)), for: request, body: Array("\(target.name) \(target.access.address)".utf8),
-            status: isNew ? 201 : 200, headers: isNew ? [location] : []
-        ) { state, _ throws(APIRefusal) in
-            guard let stored = state.backupTargets.first(where: { $0.name == target.name }) else { throw Self.absence(of: target.name) }
+        let location = APIReply.Header.location(BackupAPI.removeBackupTarget.path(name.text))
+        return try await writes.answer(after: written, for: request, status: isNew ? 201 : 200, headers: isNew ? [location] : []) {
+            state, _ throws(APIRefusal) in
+            guard let stored = state.backupTargets.first(where: { $0.name == name }) else { throw Self.absence(of: name) }
             return BackupTargetDocument(stored, state)
         }
     }
