@@ -27,10 +27,11 @@ import Testing
         let authority = try #require(SHA256Digest(bytes: Array(repeating: 0, count: 32)))
         var operation = BackupOperation(work: .expire, target: target, pool: PoolSummary(pool: uuid, name: "p", authority: authority))
         operation.retention = [name: BackupRetention(last: 1)]
-        let own = ["pool": uuid.description, "machine": "1", "plan": "nas", "slot": "5"]
+        operation.planNumbers = [name: LogIndex(7)]
+        let own = ["pool": uuid.description, "machine": "1", "plan": "nas", "planNumber": "7", "slot": "5"]
         let changes: [(String, [String: String])] = [
             ("old", [:]), ("manual", ["plan": ""]), ("former-plan", ["plan": "gone"]), ("other-pool", ["pool": ""]),
-            ("same-uuid", ["machine": "2"]), ("new", [:]), ("rejected", [:]),
+            ("same-name", ["planNumber": "3"]), ("same-uuid", ["machine": "2"]), ("new", [:]), ("rejected", [:]),
         ]
         let day = PoolTime.zero + .seconds(86_400 * 2)
         let stored = changes.enumerated().map { position, change in

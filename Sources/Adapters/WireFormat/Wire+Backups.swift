@@ -233,6 +233,7 @@ extension WireBackupState {
             .with {
                 ($0.definition, $0.ranAt) = (WireBackupPlanDefinition(plan.definition), plan.ranAt.milliseconds)
                 $0.changedAt = plan.changedAt.number
+                $0.number = plan.number.number
                 if let slot = plan.lastSlot { $0.lastSlot = slot }
             }
         }
@@ -282,7 +283,7 @@ extension WireBackupState {
             guard definition.fault == nil else { throw .outOfRange("backup_plan") }
             return BackupPlan(
                 definition, lastSlot: wire.hasLastSlot ? wire.lastSlot : nil, ranAt: PoolTime(milliseconds: wire.ranAt),
-                changedAt: LogIndex(wire.changedAt))
+                number: LogIndex(wire.number), changedAt: LogIndex(wire.changedAt))
         }
         let jobs = try jobs.converted { (wire) throws(WireError) in
             var job = BackupJob(id: TaskID(wire.task), target: try WireField.backupName(wire.target), work: try wire.work.model())

@@ -46,6 +46,7 @@ struct JobOperations {
         var operation = BackupOperation(work: job.work, target: target, pool: pool)
         operation.job = job.id
         operation.attempt = job.attempt
+        operation.planNumbers = state.backups.plans.mapValues(\.number)
         for plan in state.backups.plans.values where plan.definition.targets.contains(job.target) {
             operation.retention[plan.name] = plan.definition.retention
         }

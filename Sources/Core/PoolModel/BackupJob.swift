@@ -202,6 +202,8 @@ package struct BackupOperation: Hashable, Sendable {
     package var isLimited = false
     /// The retention of each plan that has this target.
     package var retention: [BackupName: BackupRetention] = [:]
+    /// `BackupPlan.number` of each plan.
+    package var planNumbers: [BackupName: LogIndex] = [:]
 
     package init(work: BackupWork, target: BackupTarget, pool: PoolSummary) {
         self.work = work

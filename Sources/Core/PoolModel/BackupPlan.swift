@@ -177,13 +177,16 @@ package struct BackupPlan: Hashable, Sendable {
     package var lastSlot: Int64?
     /// The time of the last run, or of the plan's creation.
     package var ranAt: PoolTime
+    /// The index of the plan's creation. It tells the plan's backups from those of a removed plan with the same name.
+    package let number: LogIndex
     /// The index of the last change of the definition.
     package var changedAt: LogIndex
 
-    package init(_ definition: BackupPlanDefinition, lastSlot: Int64? = nil, ranAt: PoolTime, changedAt: LogIndex) {
+    package init(_ definition: BackupPlanDefinition, lastSlot: Int64? = nil, ranAt: PoolTime, number: LogIndex, changedAt: LogIndex) {
         self.definition = definition
         self.lastSlot = lastSlot
         self.ranAt = ranAt
+        self.number = number
         self.changedAt = changedAt
     }
 

@@ -16,14 +16,15 @@ extension BackupOperation {
 
     /// Returns the identifiers of the backups that expire, sorted. These are the rejected ones, and those that their plans do not keep.
     ///
-    /// Manual backups never expire. Nor do those of other pools, and those of a plan that no longer has this target.
+    /// Manual backups never expire. Nor do those of other pools, and those of a plan that was removed or no longer has this target.
     ///
     /// - Parameter now: this server's clock.
     /// - Throws: a refusal if a backup comes from the future. One of two clocks was wrong then, and so may be the days of the backups.
     package func expired(among stored: [StoredBackup], at now: PoolTime) throws(Refused) -> [String] {
         let rejected = Set(target.rejected)
         let own = stored.filter { !rejected.contains($0.id) }.map { ListedBackup($0, at: target.name) }.filter { backup in
-            backup.pool == pool.pool && backup.run.flatMap { retention[$0.plan] } != nil
+            guard backup.pool == pool.pool, let plan = backup.run?.plan else { return false }
+            return retention[plan] != nil && backup.planNumber == planNumbers[plan]
         }
         if let early = own.first(where: { $0.stored.time > now + .seconds(24 * 3_600) }) {
             throw Refused(.backupConflict, .backupClockWrong(backup: early.stored.id.prefix(8)))

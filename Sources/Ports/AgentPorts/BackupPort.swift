@@ -52,6 +52,7 @@ package struct ListedBackup: Hashable, Sendable {
     package let owners: ObjectOwners
     /// Nil for a manual backup.
     package let run: BackupRun?
+    package let planNumber: LogIndex?
 
     package init(_ stored: StoredBackup, at target: BackupName) {
         let labels = stored.subject.labels
@@ -60,6 +61,7 @@ package struct ListedBackup: Hashable, Sendable {
         pool = labels["pool"].flatMap { UniqueIdentifier($0) }
         machine = number("machine").map(VirtualMachineID.init)
         owners = ObjectOwners(owner: number("owner").map(AccountID.init), group: number("group").map(GroupID.init))
+        planNumber = number("planNumber").map { LogIndex($0) }
         let slot = labels["slot"].flatMap { Int64($0) }.flatMap { BackupRun.slots.contains($0) ? $0 : nil }
         run = labels["plan"].flatMap { BackupName($0) }.flatMap { plan in slot.map { BackupRun(plan: plan, slot: $0) } }
     }
@@ -67,10 +69,12 @@ package struct ListedBackup: Hashable, Sendable {
     /// The labels of a new backup.
     package static func labels(for operation: BackupOperation, isFrozen: Bool) -> [String: String] {
         let (machine, run) = (operation.machine, operation.work.run)
+        let planNumber: LogIndex? = run.flatMap { operation.planNumbers[$0.plan] }
         let all: [String: String?] = [
             "pool": operation.pool.pool.description, "poolName": operation.pool.name, "machine": machine?.id.description,
             "owner": machine?.owner?.description, "ownerName": operation.ownerName, "group": machine?.group?.description,
             "groupName": operation.groupName?.text, "plan": run?.plan.text, "slot": run?.slot.description,
+            "planNumber": planNumber?.number.description,
             "consistency": machine.map { !$0.hasMemory ? "powered-off" : isFrozen ? "frozen" : "crash-consistent" },
         ]
         return all.compactMapValues(\.self)

@@ -109,6 +109,10 @@ final class SimulatedBackups {
             let lineages = { [self] in
                 Set(stored.filter { !operation.target.rejected.contains($0.id) }.map { ListedBackup($0, at: Self.name).lineage })
             }
+            let gone = stored.filter { expired.contains($0.id) && !operation.target.rejected.contains($0.id) }
+            if gone.contains(where: { ListedBackup($0, at: Self.name).planNumber != operation.planNumbers[Self.name] }) {
+                pool.violated("The retention has deleted a backup of a removed plan.")
+            }
             let former = lineages()
             stored.removeAll { expired.contains($0.id) }
             if lineages() != former { pool.violated("The retention has deleted the last backup of a machine.") }

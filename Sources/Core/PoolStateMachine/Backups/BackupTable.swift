@@ -157,7 +157,8 @@ package struct BackupTable: Hashable, Sendable {
         let name = definition.name
         if let fault = definition.fault { throw Refused(.invalidValue, fault) }
         for target in definition.targets { _ = try self.target(target) }
-        var plan = isNew ? BackupPlan(definition, ranAt: context.proposedAt, changedAt: context.index) : try plan(name)
+        var plan =
+            isNew ? BackupPlan(definition, ranAt: context.proposedAt, number: context.index, changedAt: context.index) : try plan(name)
         if isNew {
             guard plans[name] == nil else { throw Refused(.backupConflict, .backupPlanExists(plan: name)) }
             guard plans.count < BackupLimits.plans else {
