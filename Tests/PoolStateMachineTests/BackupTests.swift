@@ -312,6 +312,21 @@ import Testing
         #expect(!pool.alerts(afterHours: 35).contains("alert-backups-old") && pool.alerts(afterHours: 37).contains("alert-backups-old"))
     }
 
+    @Test("the retention writes an event if it has deleted backups", arguments: [0, 3])
+    func notesExpiry(count: Int) throws {
+        var pool = try Pool()
+        var findings = StorageFindings()
+        findings.backup = BackupFindings()
+        findings.backup?.deleted = count
+        let begun = pool.scene.apply(.backup(.begin(.expire, target: pool.name)), by: .master(PoolScene.one))
+
+        pool.end(try pool.scene.task(begun), .done(findings))
+
+        let messages = pool.scene.state.events.events.filter { $0.kind == PoolEventKind.backupDeleted.rawValue }.map(\.message)
+        let expected: [Message] = count == 0 ? [] : [.backupsHaveExpired(count: count, name: pool.name)]
+        #expect(messages == expected)
+    }
+
     @Test("a deleted machine ends its job and leaves no result")
     func forgetsMachines() throws {
         var pool = try Pool()

@@ -29,6 +29,7 @@ extension Message {
     package static let backupsAreDeleted = Message(code: "backups-are-deleted")
     package static let backupScheduleInvalid = Message(code: "backup-schedule-invalid")
     package static let backupServerFails = Message(code: "backup-server-fails")
+    package static let backupsHaveExpired = Message(code: "backups-have-expired")
     package static let backupsWereDeleted = Message(code: "backups-were-deleted")
     package static let backupTargetBusy = Message(code: "backup-target-busy")
     package static let backupTargetClockWrong = Message(code: "backup-target-clock-wrong")

@@ -204,6 +204,9 @@ enum BackupCommands {
         case .done(let findings):
             let cause = message(after: job.work, findings.backup ?? BackupFindings())
             state.context.endTask(job.id, .done, cause: Message.sequence([cause, machine?.omissionOfBackup ?? .empty]).bounded)
+            if job.work == .expire, let count = findings.backup?.deleted, count > 0 {
+                state.context.note(.backupTarget, job.target.text, .backupDeleted, .backupsHaveExpired(count: count, name: job.target))
+            }
             guard case .forget(let backups) = job.work, let task = state.tasks[job.id] else { return }
             let subject = task.owners.map { EventSubject(machine: nil, owner: $0.owner, group: $0.group) }
             let event = Message.backupsWereDeleted(count: backups.count, backups: backups.prefix(8).map { $0.prefix(8) })

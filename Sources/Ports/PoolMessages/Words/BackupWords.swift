@@ -72,6 +72,9 @@ enum BackupWords {
         .backupServerFails: """
         The server cannot read the disks, or cannot run restic.{targetDetail? ({targetDetail})} => Check the server[: `ovm doctor` there].
         """,
+        .backupsHaveExpired: """
+        The retention has deleted {count} {count>1?backups|backup} at the target "{name}".
+        """,
         .backupsWereDeleted: "{count>1?{count} backups were|A backup was} deleted: {backups}.",
         .backupTargetBusy: "Task {task} works on the backup target \"{name}\". => Wait for it, or cancel it[: `ovm task cancel {task}`].",
         .backupTargetClockWrong: """
