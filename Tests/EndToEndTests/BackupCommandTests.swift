@@ -46,8 +46,7 @@ struct BackupCommandTests {
         try FileManager.default.createDirectory(atPath: "\(folder)/nas", withIntermediateDirectories: true)
         let sheet = try output("backup target add nas \(folder)/nas")
         let key = try #require(sheet.firstMatch(of: #/Key: +(\S+)/#)?.1, "\(sheet)")
-        try output("vm create shop --memory 64M --disk 12M")
-        try output("vm tag set shop backup test")
+        try output("vm create shop --memory 64M --disk 12M --tag backup=test")
         try output("backup plan add test --tag backup=test --to nas --time-zone Europe/Berlin --keep last=1 --off")
         let image = URL(filePath: "\(folder)/storage/disks/shop-disk1.img")
 

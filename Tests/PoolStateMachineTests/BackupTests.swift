@@ -340,6 +340,25 @@ import Testing
         #expect(pool.scene.state.tasks[task]?.state == .failed && pool.table.allResults.isEmpty)
     }
 
+    @Test("a plan whose last machine is gone selects no other one, and raises an alert while it is on")
+    func alertsAboutEmptyPlan() throws {
+        var pool = try Pool()
+        let web = try pool.scene.createMachine("web")
+        _ = try pool.scene.createMachine("other")
+        var plan = try pool.table.plan(pool.name).definition
+        plan.isForAll = false
+        plan.machines = [try #require(pool.scene.state.machines[web]).uuid]
+        pool.scene.apply(.backup(.putPlan(plan, isNew: false)))
+        #expect(pool.alerts(afterHours: 0).isEmpty)
+
+        pool.scene.apply(.deleteMachine(web))
+        #expect(pool.alerts(afterHours: 0) == ["alert-backup-plans-empty"])
+
+        plan.isOn = false
+        pool.scene.apply(.backup(.putPlan(plan, isNew: false)))
+        #expect(pool.alerts(afterHours: 0).isEmpty)
+    }
+
     @Test("a user backs up only the user's machines, and neither a view nor a description has the key")
     func protects() throws {
         var pool = try Pool()

@@ -25,6 +25,14 @@ struct BackupRoundTripTests {
         plan.restoreTest = BackupTestSettings(consoleText: "x")
         plan.alertAfterHours = 9
         var tagged = plan
+        tagged.isForAll = false
+        tagged.machines = [UniqueIdentifier(high: 2, low: 1), UniqueIdentifier(high: 1, low: 2)]
+        tagged.groups = [GroupID(4), GroupID(3)]
+        let model = try #require(state.machines[machine])
+        var created = MachineDefinition(
+            name: model.name, uuid: model.uuid, configuration: "", requirements: model.requirements, preferredServers: [])
+        created.tags = [try #require(TagKey("env")): "prod"]
+        created.backupPlan = name
         tagged.tags = ["a", "b=", "c=d=e"].compactMap { TagSelector($0) }
         var (findings, found) = (StorageFindings(), BackupFindings())
         found.backup = id
@@ -51,7 +59,7 @@ struct BackupRoundTripTests {
         ]
         let report = PoolCommand.storageReported(TaskID(1), server: ServerID(1), session: SessionNumber(1), attempt: 1, .done(findings))
 
-        for command in commands.map(PoolCommand.backup) + [report] {
+        for command in commands.map(PoolCommand.backup) + [report, .createMachine(created)] {
             let principal: Principal = if case .backup(.report) = command { .server(ServerID(1)) } else { .root(ServerID(1)) }
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))

@@ -107,6 +107,9 @@ extension WireBackupPlanDefinition {
         let (schedule, kept) = (plan.schedule, plan.retention)
         name = plan.name.text
         tags = plan.tags.map(\.description)
+        isForAll = plan.isForAll
+        machines = plan.machines.sorted { ($0.high, $0.low) < ($1.high, $1.low) }.map { WireUuid($0) }
+        groups = plan.groups.map(\.number).sorted()
         targets = plan.targets.map(\.text)
         minuteOfDay = Int64(schedule.minuteOfDay)
         everyHours = Int64(schedule.everyHours)
@@ -131,6 +134,9 @@ extension WireBackupPlanDefinition {
             schedule: BackupSchedule(minuteOfDay: Int(minuteOfDay), everyHours: Int(everyHours), days: Int(days), timeZone: timeZone),
             targets: try targets.converted(WireField.backupName),
             retention: BackupRetention(last: Int(last), daily: Int(daily), weekly: Int(weekly), monthly: Int(monthly)))
+        plan.isForAll = isForAll
+        plan.machines = Set(machines.map(\.model))
+        plan.groups = Set(groups.map { GroupID($0) })
         plan.isOn = isOn
         plan.freezes = freezes
         plan.alertAfterHours = hasAlertAfterHours ? Int(alertAfterHours) : nil

@@ -243,6 +243,13 @@ extension WireCreateMachine {
         if definition.protection != .auto { protection = definition.protection.rawValue }
         if let settings = definition.cloudInit { cloudInit = WireCloudInit(settings) }
         firewall = definition.firewall.map(\.description)
+        tags = definition.tags.sorted { $0.key < $1.key }.map { tag in
+            WireTag.with {
+                $0.key = tag.key.text
+                $0.value = tag.value
+            }
+        }
+        backupPlan = definition.backupPlan?.text ?? ""
     }
 
     func model() throws(WireError) -> MachineDefinition {
@@ -257,6 +264,9 @@ extension WireCreateMachine {
             protection: hasProtection ? try WireField.choice(protection, "machine.protection") : .auto)
         if hasCloudInit { definition.cloudInit = CloudInit(hostName: "").changed(by: try cloudInit.model()) }
         definition.firewall = try firewall.converted(WireField.firewallRule)
+        guard tags.count <= MachineDefinition.mostTags else { throw .outOfRange("machine.tags") }
+        for tag in tags { definition.tags[try WireField.tagKey(tag.key, "tag.key")] = tag.value }
+        if !backupPlan.isEmpty { definition.backupPlan = try WireField.backupName(backupPlan) }
         return definition
     }
 }

@@ -125,8 +125,12 @@ package struct BackupPlanDefinition: Hashable, Sendable {
     package static let alertHours = 1...(366 * 24)
 
     package let name: BackupName
-    /// The plan has each machine that one of them selects. Without any, it has all machines.
+    /// Otherwise the plan has each machine that one of the three lists selects. A list that becomes empty never means all machines.
+    package var isForAll: Bool
     package var tags: [TagSelector]
+    /// By UUID, so that a machine stays in the plan when it is renamed, or deleted and restored.
+    package var machines: Set<UniqueIdentifier> = []
+    package var groups: Set<GroupID> = []
     package var schedule: BackupSchedule
     /// 1 to `BackupLimits.targetsOfPlan` names. Each target gets its own backup.
     package var targets: [BackupName]
@@ -140,15 +144,26 @@ package struct BackupPlanDefinition: Hashable, Sendable {
     /// The age of the last good backup at which the alert opens. Nil follows the schedule.
     package var alertAfterHours: Int?
 
+    /// Without tags, the plan is for all machines.
     package init(name: BackupName, tags: [TagSelector], schedule: BackupSchedule, targets: [BackupName], retention: BackupRetention) {
         self.name = name
+        isForAll = tags.isEmpty
         self.tags = tags
         self.schedule = schedule
         self.targets = targets
         self.retention = retention
     }
 
-    package func selects(_ machine: VirtualMachine) -> Bool { tags.isEmpty || tags.contains { $0.selects(machine.tags) } }
+    package func selects(_ machine: VirtualMachine) -> Bool {
+        if isForAll || machines.contains(machine.uuid) { return true }
+        return machine.group.map { groups.contains($0) } == true || tags.contains { $0.selects(machine.tags) }
+    }
+
+    /// Names more machines. Deleted machines leave the list only when it has no room.
+    package mutating func add(_ added: [UniqueIdentifier], exists: (UniqueIdentifier) -> Bool) {
+        if machines.count + added.count > BackupLimits.namesOfPlan { machines = machines.filter(exists) }
+        machines.formUnion(added)
+    }
 
     /// The hours after which a backup is too old. A run gets half of its period, but at least 2 and at most 24 hours.
     package var mostAgeHours: Int { alertAfterHours ?? schedule.longestPause + min(24, max(2, schedule.longestPause / 2)) }
@@ -160,6 +175,9 @@ package struct BackupPlanDefinition: Hashable, Sendable {
         guard (1...BackupLimits.targetsOfPlan).contains(targets.count), Set(targets).count == targets.count,
             tags.count <= PoolLimits.tagsPerRule, tags.allSatisfy({ $0.value?.utf8.count ?? 0 <= PoolLimits.tagValueBytes })
         else { return .backupPlanListsInvalid(targets: BackupLimits.targetsOfPlan, tags: PoolLimits.tagsPerRule) }
+        guard max(machines.count, groups.count) <= BackupLimits.namesOfPlan else {
+            return .backupPlanNamesTooMany(limit: BackupLimits.namesOfPlan)
+        }
         if let hours = alertAfterHours, !Self.alertHours.contains(hours) || hours <= schedule.longestPause {
             return .backupAlertAgeInvalid(least: schedule.longestPause + 1, limit: Self.alertHours.upperBound)
         }

@@ -18,6 +18,8 @@ package enum BackupLimits {
     package static let targets = 16
     package static let plans = 64
     package static let targetsOfPlan = 4
+    /// The machines that a plan names, and also its groups.
+    package static let namesOfPlan = 1_000
     /// The jobs that have not ended. A planned backup becomes a job only when it can begin.
     package static let jobs = 512
     /// The backups that run at once.

@@ -165,6 +165,8 @@ package struct JoinRequest: Hashable, Sendable {
 
 /// The definition of a new virtual machine.
 package struct MachineDefinition: Hashable, Sendable {
+    package static let mostTags = 128
+
     package let name: VirtualMachineName
     package let uuid: UniqueIdentifier
     /// The vm.cfg text as given, at most 64 KiB.
@@ -188,6 +190,12 @@ package struct MachineDefinition: Hashable, Sendable {
     package let startsWhenReady: Bool
     package var cloudInit: CloudInit?
     package var firewall: [FirewallRule] = []
+    /// At most `mostTags`.
+    package var tags: [TagKey: String] = [:]
+    /// A plan that must back up the machine. If it does not select the machine yet, it names the machine from now on.
+    package var backupPlan: BackupName?
+
+    package var tagBytes: Int { tags.reduce(0) { $0 + $1.key.text.utf8.count + $1.value.utf8.count } }
 
     package init(
         name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String, requirements: MachineRequirements,

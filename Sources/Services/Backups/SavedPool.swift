@@ -83,6 +83,10 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package struct Plan: Codable, Hashable, Sendable {
         package var name: String
         package var tags: [String]
+        package var isForAll: Bool?
+        /// The UUIDs.
+        package var machines: [String]?
+        package var groups: [String]?
         package var minuteOfDay: Int
         package var everyHours: Int
         package var days: Int
@@ -164,7 +168,9 @@ package struct SavedPool: Codable, Hashable, Sendable {
         plans = whole.backups.plans.values.map(\.definition).sorted { $0.name < $1.name }.map { plan in
             let (time, keep) = (plan.schedule, plan.retention)
             return Plan(
-                name: plan.name.text, tags: plan.tags.map(\.description), minuteOfDay: time.minuteOfDay, everyHours: time.everyHours,
+                name: plan.name.text, tags: plan.tags.map(\.description), isForAll: plan.isForAll,
+                machines: plan.machines.map(\.description).sorted(), groups: plan.groups.compactMap(name).sorted(),
+                minuteOfDay: time.minuteOfDay, everyHours: time.everyHours,
                 days: time.days, timeZone: time.timeZone,
                 targets: plan.targets.compactMap { whole.backups.targets[$0]?.definition.identity },
                 keepLast: keep.last, keepDaily: keep.daily, keepWeekly: keep.weekly, keepMonthly: keep.monthly, freezes: plan.freezes,

@@ -279,6 +279,12 @@ package struct LostObjectReading {
             retention: BackupRetention(last: plan.keepLast, daily: plan.keepDaily, weekly: plan.keepWeekly, monthly: plan.keepMonthly))
         // The lost pool may still run, and two pools would expire each other's backups.
         definition.isOn = false
+        definition.isForAll = plan.isForAll ?? plan.tags.isEmpty
+        for text in plan.machines ?? [] { definition.machines.insert(try valid(UniqueIdentifier(text), "machine")) }
+        let groups = Set(plan.groups ?? [])
+        definition.groups = Set(state.groups.values.filter { groups.contains($0.name.text) }.map(\.id))
+        let missing = groups.count - definition.groups.count
+        if missing > 0, !isTrial { notes.append("The pool lacks \(missing) of its groups.") }
         definition.freezes = plan.freezes
         definition.alertAfterHours = plan.alertAfterHours
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }

@@ -64,6 +64,11 @@ final class SimulatedBackups {
         case 5, 6: return random.choice(state.backups.jobs).map { .cancelTask($0.id) }
         case 7..<11:
             return random.choice(state.machines.keys.sorted()).map { .backup(.backUp(.numbered($0), target: Self.name, freezes: false)) }
+        case 11:
+            guard var plan = state.backups.plans[Self.name]?.definition else { return nil }
+            plan.isForAll = false
+            plan.machines = Set(state.machines.keys.sorted().suffix(2).compactMap { state.machines[$0]?.uuid })
+            return .backup(.putPlan(plan, isNew: false))
         default: return nil
         }
     }

@@ -1,5 +1,6 @@
 // The plans of backups. Everybody sees them, because a machine gets its plans by its tags.
 import { html, useState } from "../base/preact.js";
+import { listOf, without } from "../base/addresses.js";
 import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { count } from "../base/words.js";
@@ -16,11 +17,12 @@ const HOURS = [24, 12, 8, 6, 4, 3, 2, 1].map((hours) => [String(hours), hours ==
 const capital = (word) => word[0].toUpperCase() + word.slice(1);
 
 /** @param {API.BackupPlan} plan */
-function describe({ tags, machines, targets, at, everyHours, days, timeZone, keep, freeze, test }) {
+function describe({ all, tags, groups, vms, machines, targets, at, everyHours, days, timeZone, keep, freeze, test }) {
   const when = `${everyHours === 24 ? "At" : `Every ${count(everyHours, "hour")} from`} ${at} (${timeZone})`;
   const kept = COUNTS.filter((kind) => keep[kind]).map((kind) => `${keep[kind]} ${kind}`).join(", ");
+  const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, vms.join(", ")].filter(Boolean);
   return [
-    `${tags.length ? `Tag ${tags.join(" or ")}` : "All machines"}: ${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
+    `${all ? "All machines" : lists.join("; ") || "No selection"}: ${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
     [days.length < 7 ? `${when} on ${days.map(capital).join(", ")}` : when, `keeps ${kept}`, freeze && "freezes guests", test && "tests each week"]
       .filter(Boolean).join(" · "),
   ];
@@ -33,9 +35,10 @@ function PlanDialog({ plan, targets, onClose }) {
   const keep = plan?.keep ?? { daily: 7, weekly: 4 };
   const submit = (/** @type {Form} */ form) => {
     // An empty field must not select all machines by mistake, so that has a choice of its own.
-    const tags = isForAll ? [] : form.get("tags").split(/[\s,]+/).filter(Boolean);
+    const [tags, vms, groups] = ["tags", "vms", "groups"].map((name) => listOf(form.get(name)));
     const isSameRetention = plan && COUNTS.every((kind) => Number(form.get(kind)) === keep[kind]);
     const body = {
+      all: ifChanged(isForAll, plan?.all),
       tags: ifChanged(tags, plan?.tags),
       targets: ifChanged(form.getAll("targets"), plan && targets.filter((name) => plan.targets.includes(name))),
       at: ifChanged(form.get("at"), plan?.at),
@@ -49,16 +52,24 @@ function PlanDialog({ plan, targets, onClose }) {
       testTimeoutSeconds: ifChanged(Number(form.get("seconds")) || undefined, plan?.testTimeoutSeconds),
       alertAfterHours: ifChanged(Number(form.get("alert")), plan?.alertAfterHours),
     };
-    if (plan) return request("PATCH", `/backup-plans/${part(plan.name)}`, { body });
-    return request("POST", "/backup-plans", { body: { ...body, name: form.get("name").trim() } });
+    if (!plan) return request("POST", "/backup-plans", { body: { ...body, vms, groups, name: form.get("name").trim() } });
+    const names = {
+      addVMs: without(vms, plan.vms),
+      removeVMs: without(plan.vms, vms),
+      addGroups: without(groups, plan.groups),
+      removeGroups: without(plan.groups, groups),
+    };
+    return request("PATCH", `/backup-plans/${part(plan.name)}`, { body: isForAll ? body : { ...body, ...names } });
   };
-  const [isForAll, setIsForAll] = useState(plan ? !plan.tags.length : false);
+  const [isForAll, setIsForAll] = useState(plan?.all ?? false);
   return html`
     <${FormDialog} title=${plan ? `Change plan ${plan.name}` : "New backup plan"} action=${plan ? "Save" : "Create"} onClose=${onClose} onSubmit=${submit}>
       ${!plan && html`<${Field} label="Name" name="name" required data-focus placeholder="nightly" />`}
       <${Check} label="All machines" checked=${isForAll} onChange=${(event) => setIsForAll(event.target.checked)} />
       ${!isForAll && html`
-        <${Field} label="Tags" name="tags" value=${plan?.tags.join(", ") ?? ""} required pattern=".*[^\\s,].*" placeholder="env=prod" help="The plan has each machine with one of these tags." />
+        <${Field} label="Tags" name="tags" value=${plan?.tags.join(", ") ?? ""} placeholder="env=prod" help="The plan has each machine with one of these tags." />
+        <${Field} label="Groups" name="groups" value=${plan?.groups.join(", ") ?? ""} placeholder="shop" help="It also has each machine of these groups." />
+        <${Field} label="Single machines" name="vms" value=${plan?.vms.join(", ") ?? ""} placeholder="db01, db02" />
       `}
       <fieldset class="boxes">
         <legend>Targets</legend>

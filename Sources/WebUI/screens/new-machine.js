@@ -1,6 +1,6 @@
 // The form for a new machine, whatever it is made from. While you type, the picture shows where it would run.
 import { html, useState } from "../base/preact.js";
-import { get, part, request } from "../base/api.js";
+import { get, getAll, part, request } from "../base/api.js";
 import { useDraft } from "../base/draft.js";
 import { usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
@@ -149,7 +149,20 @@ function Fields({ way, origin, imported, view, values, change }) {
         <${StartFields} ...${editing} />
       </div>
     </details>
+    ${way !== "import" && html`<${BackupFields} ...${editing} />`}
     <${Check} label="Start it as soon as it is ready" ...${ticked(values, change, "start")} />
+  `;
+}
+
+/** @param {{ values: Values, change: (some: Values) => void }} props */
+function BackupFields({ values, change }) {
+  const read = async () => (await getAll("/backup-plans", "plans", { consistency: "stale" })).documents.map(({ name }) => name);
+  const { value: plans } = useReading(read, "names of backup plans");
+  return html`
+    <${Field} label="Tags" placeholder="env=prod, role=web" ...${bound(values, change, "tags")} />
+    ${plans?.length > 0 && html`
+      <${Field} label="Backup plan" options=${[["", "Those that select the machine"], ...plans]} ...${bound(values, change, "backupPlan")} />
+    `}
   `;
 }
 

@@ -1,5 +1,6 @@
 // Turns the form for a new machine into requests.
 import { act } from "../base/actions.js";
+import { listOf } from "../base/addresses.js";
 import { Problem, part, request } from "../base/api.js";
 import { followImport } from "../base/imports.js";
 import { arrival, now } from "../base/pool.js";
@@ -12,7 +13,8 @@ import { packageWish } from "./new-from-package.js";
  * `source`: the name of the template, the ISO file or the package. `volume`: an existing disk. `text`: the vm.cfg.
  * @typedef {import("../components/setting-fields.js").Settings & import("../components/guest-fields.js").Guest
  *   & import("./new-from-package.js").Choices
- *   & { way?: Way, source?: string, text?: string, volume?: string, diskMiB?: number, start?: boolean }} Values
+ *   & { way?: Way, source?: string, text?: string, volume?: string, diskMiB?: number, start?: boolean,
+ *   tags?: string, backupPlan?: string }} Values
  */
 
 /** The choice of no ISO file, or of no disk. */
@@ -43,6 +45,8 @@ function describe(way, source, values) {
     name: name || undefined,
     description: description || undefined,
     group: group || undefined,
+    tags: values.tags ? listOf(values.tags) : undefined,
+    backupPlan: values.backupPlan || undefined,
     cloudInit: cloudInitWish(values),
     ...hardwareWish(values),
     ...startWish(values),

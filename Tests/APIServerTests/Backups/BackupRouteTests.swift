@@ -145,6 +145,42 @@ struct BackupRouteTests {
         #expect(try await scene.send("POST", "/v1/vms/web01/backups", as: "ulla").status == 202)
     }
 
+    @Test("a plan names machines and groups, hides those of others, and does not run without a machine")
+    func namesMachines() async throws {
+        let scene = try await scene()
+        let group = try #require(await scene.gateway.state.groups.values.first).name.text
+        let body = #"{"name": "p", "tags": [], "vms": ["secret"], "groups": ["\#(group)"]}"#
+
+        let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans", body).document()
+        let shown = try await scene.send("GET", "/v1/backup-plans", as: "ulla").text
+        let kept = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeVMs": ["web01"]}"#)
+        _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeVMs": ["secret"], "removeGroups": ["\#(group)"]}"#)
+        let run = try await scene.send("POST", "/v1/backup-plans/p/run")
+
+        #expect(plan.machines == 2 && !plan.all && !shown.contains("secret"))
+        #expect(plan.vms == ["secret"] && plan.groups == [group])
+        #expect(kept.problem?.code == "backup-plan-keeps-machine" && run.problem?.code == "backup-plan-is-empty")
+    }
+
+    @Test("a new machine gets its tags and its plan, or is not created")
+    func createsMachineInPlan() async throws {
+        let scene = try await scene()
+        _ = try await scene.send("POST", "/v1/backup-plans", #"{"name": "p", "tags": ["env=prod"]}"#)
+        func create(_ name: String, _ fields: String, as account: String) async throws -> Int {
+            let body = #"{"configuration": "name = '\#(name)'\ntype = 'hvm'\nmemory = 64\n", \#(fields)}"#
+            return try await scene.send("POST", "/v1/vms", body, as: account).status
+        }
+
+        #expect(try await create("a", #""backupPlan": "q""#, as: "admin") == 404)
+        #expect(try await create("a", #""tags": ["env=a", "env=b"]"#, as: "admin") == 400)
+        #expect(try await create("a", #""backupPlan": "p""#, as: "ulla") == 403)
+        #expect(try await create("a", #""backupPlan": "p", "tags": ["env=prod"]"#, as: "ulla") == 201)
+        #expect(try await create("b", #""backupPlan": "p""#, as: "admin") == 201)
+
+        let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans/p/run").document()
+        #expect(plan.machines == 2 && plan.vms == ["b"])
+    }
+
     @Test("a change of a plan, a quota or a role keeps the change that came between its read and its write")
     func keepsBothChanges() async throws {
         let scene = try await scene()

@@ -1,5 +1,6 @@
 // The messages of backups, and of their targets and plans.
 extension Message {
+    package static let alertBackupPlansEmpty = Message(code: "alert-backup-plans-empty")
     package static let alertBackupsOld = Message(code: "alert-backups-old")
     package static let alertBackupTargetFails = Message(code: "alert-backup-target-fails")
     package static let alertBackupTracking = Message(code: "alert-backup-tracking")
@@ -20,8 +21,13 @@ extension Message {
     package static let backupListFailed = Message(code: "backup-list-failed")
     package static let backupOfMachineFailed = Message(code: "backup-of-machine-failed")
     package static let backupPlanExists = Message(code: "backup-plan-exists")
+    package static let backupPlanIsEmpty = Message(code: "backup-plan-is-empty")
+    package static let backupPlanIsForAll = Message(code: "backup-plan-is-for-all")
+    package static let backupPlanKeepsMachine = Message(code: "backup-plan-keeps-machine")
     package static let backupPlanLimitReached = Message(code: "backup-plan-limit-reached")
     package static let backupPlanListsInvalid = Message(code: "backup-plan-lists-invalid")
+    package static let backupPlanNamesTooMany = Message(code: "backup-plan-names-too-many")
+    package static let backupPlanNeedsAdministrator = Message(code: "backup-plan-needs-administrator")
     package static let backupPlanRuns = Message(code: "backup-plan-runs")
     package static let backupPlanWasPut = Message(code: "backup-plan-was-put")
     package static let backupPlanWasRemoved = Message(code: "backup-plan-was-removed")

@@ -48,6 +48,19 @@ enum BackupCommands {
         return .none
     }
 
+    /// Makes sure that a plan selects a machine that is being created. A refusal changes nothing.
+    static func include(_ machine: VirtualMachine, tagged tags: [TagKey: String], in name: BackupName, _ state: inout PoolState)
+        throws(Refused)
+    {
+        var plan = try state.backups.plan(name).definition
+        guard !plan.selects(machine), !plan.tags.contains(where: { $0.selects(tags) }) else { return }
+        plan.add([machine.uuid]) { state.machine(withUUID: $0) != nil }
+        let change = PoolEntry(
+            command: .backup(.putPlan(plan, isNew: false)), principal: state.context.principal, proposedAt: state.context.proposedAt)
+        do { try Authorisation.check(change, in: state) } catch { throw Refused(.notAllowed, .backupPlanNeedsAdministrator(plan: name)) }
+        try state.backups.put(plan, isNew: false, &state.context)
+    }
+
     // MARK: Beginning
 
     private static func begin(_ work: BackupWork, at target: BackupName, owners: ObjectOwners?, _ state: inout PoolState) throws(Refused)

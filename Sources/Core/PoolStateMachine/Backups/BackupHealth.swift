@@ -46,6 +46,15 @@ extension PoolState {
         return ([target.checkFailure] + ofPlans).first { !$0.isEmpty }
     }
 
+    /// No backup of such a plan can become too old, so no other alert would show a wrong tag.
+    private var emptyPlansFinding: AlertFinding? {
+        let all = machinesToBackUp()
+        let names = backups.plansInOrder.map(\.definition).filter { $0.isOn && !all.contains(where: $0.selects) }.map(\.name)
+        guard !names.isEmpty else { return nil }
+        let message = Message.alertBackupPlansEmpty(count: names.count, plans: Array(names.prefix(8)), rest: max(0, names.count - 8))
+        return AlertFinding("backup-plans", .warning, message, extent: names.count, hold: .seconds(10))
+    }
+
     /// The causes of alerts about backups. A dead target hits all machines at once, so each kind has one alert for all of them.
     func backupFindings(at time: PoolTime) -> [AlertFinding] {
         guard !backups.targets.isEmpty else { return [] }
@@ -69,7 +78,7 @@ extension PoolState {
             let message = Message.alertBackupTargetFails(name: target.name, cause: cause.withoutTargetDetail)
             return AlertFinding("backup-target/\(target.name.text.suffix(50))", .warning, message, hold: .seconds(10))
         }
-        return (ofMachines + ofTargets).compactMap(\.self)
+        return (ofMachines + ofTargets + [emptyPlansFinding]).compactMap(\.self)
     }
 }
 

@@ -110,6 +110,15 @@ extension MachineTable {
 
     // MARK: Tags
 
+    func requireRoom(forTagsOf definition: MachineDefinition) throws(Refused) {
+        guard definition.tags.values.allSatisfy({ $0.utf8.count <= PoolLimits.tagValueBytes }) else {
+            throw Refused(.invalidValue, .tagValueTooLong(limit: PoolLimits.tagValueBytes))
+        }
+        guard tagBytes + definition.tagBytes <= PoolLimits.tagBytes else {
+            throw Refused(.tooManyTags, .tagsTooLarge(limit: PoolLimits.tagBytes >> 20))
+        }
+    }
+
     mutating func putTag(
         _ id: VirtualMachineID, _ key: TagKey, _ value: String, _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {

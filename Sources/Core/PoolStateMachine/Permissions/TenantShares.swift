@@ -20,6 +20,11 @@ struct TenantShares {
             try require(
                 1, own: state.machines.usage(of: tenant).machines, state.machines.count, of: PoolLimits.machines, .tooManyMachines,
                 .shareOfMachinesUsed)
+            if !definition.tags.isEmpty {
+                try require(
+                    definition.tagBytes, own: state.machines.usage(of: tenant).tagBytes, state.totalTagBytes, of: PoolLimits.tagBytes,
+                    .tooManyTags, .shareOfTagsUsed)
+            }
             try checkVolumes(adding: definition.volumes.count, for: tenant)
         case .machine(let reference, .putTag(let key, let value)):
             guard let machine = state.machine(reference) else { return }

@@ -105,7 +105,8 @@ package enum BackupAPI {
     package static var runBackupPlan: Endpoint<NoBody, BackupPlanDocument> {
         Endpoint(
             .post, "/v1/backup-plans/{name}/run", for: .administrator, "Runs a backup plan now, also if it is off.",
-            "For administrators. Each backup becomes a task when it can begin. The run is over when `due` is 0.", problems: [.notFound])
+            "For administrators. Each backup becomes a task when it can begin. The run is over when `due` is 0.",
+            problems: [.notFound, .conflict])
     }
 
     package static var removeBackupPlan: Endpoint<NoBody, DoneDocument> {

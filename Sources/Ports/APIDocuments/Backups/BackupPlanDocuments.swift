@@ -20,7 +20,10 @@ package struct BackupRetentionDocument: APIObject {
 
 package struct BackupPlanDocument: PageElement {
     package var name: String
+    package var all = false
     package var tags: [String]
+    package var vms: [String] = []
+    package var groups: [String] = []
     package var targets: [String]?
     package var at: String
     package var everyHours: Int
@@ -42,7 +45,10 @@ package struct BackupPlanDocument: PageElement {
         "BackupPlan", "A plan of backups.",
         [
             Field("name", .backupName, "The name."),
-            Field("tags", .tagSelector, "The plan has each machine with one of these tags. An empty list selects all machines."),
+            Field("all", "Whether the plan has all machines."),
+            Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
+            Field("vms", .machineName, "The plan also has these machines. You get only those that you see."),
+            Field("groups", .groupName, "The plan also has the machines of these groups. You get only the groups that you see."),
             Field("targets", .backupName, "The targets. Only administrators get them."),
             Field("at", .timeOfDay, "The time of the day, as `HH:MM`."),
             Field("everyHours", .oneOf([24, 12, 8, 6, 4, 3, 2, 1]), "The hours between two runs."),
@@ -82,7 +88,10 @@ package struct BackupPlanDocument: PageElement {
 
 package struct AddBackupPlanRequest: APIObject {
     package var name: String
+    package var all: Bool?
     package var tags: [String]
+    package var vms: [String]?
+    package var groups: [String]?
     package var targets: [String]?
     package var at: String?
     package var everyHours: Int?
@@ -100,7 +109,10 @@ package struct AddBackupPlanRequest: APIObject {
         "AddBackupPlan", "A new plan of backups.",
         [
             Field("name", .backupName, "The name."),
-            Field("tags", .tagSelector, "The plan has each machine with one of these tags. An empty list selects all machines."),
+            Field("all", "Whether the plan has all machines. Default: true if `tags`, `vms` and `groups` are empty."),
+            Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
+            Field("vms", .machineName, count: 0...BackupLimits.namesOfPlan, "The plan also has these machines."),
+            Field("groups", .groupName, count: 0...BackupLimits.namesOfPlan, "The plan also has the machines of these groups."),
             Field("targets", .backupName, "The targets. Each gets its own backup. Default: the only target of the pool."),
             Field("at", .timeOfDay, "The time of the day, as `HH:MM`. Default: 02:00."),
             Field("everyHours", .oneOf([24, 12, 8, 6, 4, 3, 2, 1]), "The hours between two runs. Default: 24."),
@@ -124,7 +136,12 @@ package struct AddBackupPlanRequest: APIObject {
 }
 
 package struct ChangeBackupPlanRequest: APIObject {
+    package var all: Bool?
     package var tags: [String]?
+    package var addVMs: [String]?
+    package var removeVMs: [String]?
+    package var addGroups: [String]?
+    package var removeGroups: [String]?
     package var targets: [String]?
     package var at: String?
     package var everyHours: Int?
@@ -141,7 +158,12 @@ package struct ChangeBackupPlanRequest: APIObject {
     package static let schema = SchemaNotes(
         "ChangeBackupPlan", "A change of a plan. An absent value stays as it is, whatever its default is.",
         [
-            Field("tags", .tagSelector, "The plan has each machine with one of these tags. An empty list selects all machines."),
+            Field("all", "Whether the plan has all machines. True empties its lists. If it is absent, a tag in `tags` makes it false."),
+            Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
+            Field("addVMs", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan names from now on."),
+            Field("removeVMs", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan no longer names."),
+            Field("addGroups", .groupName, count: 0...BackupLimits.namesOfPlan, "The groups that the plan names from now on."),
+            Field("removeGroups", .groupName, count: 0...BackupLimits.namesOfPlan, "The groups that the plan no longer names."),
             Field("targets", .backupName, "All targets."),
             Field("at", .timeOfDay, "The time of the day, as `HH:MM`. Default: 02:00."),
             Field("everyHours", .oneOf([24, 12, 8, 6, 4, 3, 2, 1]), "The hours between two runs. Default: 24."),

@@ -26,6 +26,8 @@ package struct CreateMachineRequest: APIObject {
     package var cloudInit: CloudInitRequest?
     package var noCloudInit: Bool?
     package var firewall: [String]?
+    package var tags: [String]?
+    package var backupPlan: String?
     package var start: Bool?
 
     package static let schema = SchemaNotes(
@@ -90,6 +92,9 @@ package struct CreateMachineRequest: APIObject {
             ),
             Field("noCloudInit", "Whether a machine from a template gets no cloud-init settings."),
             Field("firewall", .firewallRule, count: 0...NetworkLimits.firewallRules, "The open ports; all if absent or empty."),
+            Field("tags", .tagSelector, count: 0...MachineDefinition.mostTags, "The tags, each as `KEY` or `KEY=VALUE`."),
+            Field(
+                "backupPlan", .backupName, "A plan that backs up the machine. Only administrators may choose one that does not select it."),
             Field("start", "Whether the machine starts as soon as its disks are ready (default: false)."),
         ])
 

@@ -3,6 +3,10 @@ import PoolModel
 /// The words of backups, and of their targets and plans.
 enum BackupWords {
     static let all: [Message: String] = [
+        .alertBackupPlansEmpty: """
+        {count>1?These backup plans select|This backup plan selects} no virtual machine: {plans}{rest? and {rest} more}. => Give each \
+        plan machines, or switch it off[: `ovm backup plan set NAME --vm VM`, or `--off`].
+        """,
         .alertBackupsOld: """
         The last good backup of {count>1?{count} virtual machines|a virtual machine} is too old: {vms}{rest? and {rest} more}. => Look \
         for the cause in the status of the backups[: `ovm backup status`].
@@ -57,8 +61,25 @@ enum BackupWords {
         .backupOfMachineFailed: "The backup of \"{vm}\" has failed. {cause}",
         .backupPlanExists:
             "The backup plan \"{plan}\" exists already. => Choose another name, or change it[: `ovm backup plan set {plan}`].",
+        .backupPlanIsEmpty: """
+        The backup plan "{plan}" selects no virtual machine. => Give it tags, groups or machines[: `ovm backup plan set {plan} --vm VM`].
+        """,
+        .backupPlanIsForAll: """
+        A plan for all machines has no list of tags, groups or machines. => Omit the lists, or limit the plan to them[ with `--no-all`].
+        """,
+        .backupPlanKeepsMachine: """
+        The backup plan "{plan}" does not name "{vm}", but selects it by a tag or by its group. => Change the tags or the groups of the \
+        plan[: `ovm backup plan set --help`].
+        """,
         .backupPlanLimitReached: "The pool has {limit} backup plans, which is the limit. => Remove one[: `ovm backup plan rm NAME`].",
         .backupPlanListsInvalid: "The lists of the plan are not valid. => Give 1 to {targets} different targets, and at most {tags} tags.",
+        .backupPlanNamesTooMany: """
+        A backup plan can name at most {limit} machines and {limit} groups. => Select the machines by a tag[: `--tag`].
+        """,
+        .backupPlanNeedsAdministrator: """
+        The backup plan "{plan}" does not select the new machine, and only an administrator can change a plan. => Give the machine a tag \
+        or a group of the plan, or omit the plan[; `ovm backup plan ls` shows what each plan selects].
+        """,
         .backupPlanRuns: "The backup plan \"{plan}\" runs for {count} {count=1?virtual machine|virtual machines}.",
         .backupPlanWasPut: "The backup plan \"{plan}\" was {new?added|changed}.",
         .backupPlanWasRemoved: "The backup plan \"{plan}\" was removed. Its backups stay until somebody deletes them.",

@@ -87,16 +87,18 @@ package enum BackupText {
 
     package static func listing(of plans: [BackupPlanDocument]) -> Listing {
         var table = TextTable([
-            .init("NAME"), .init("TAGS"), .init("VMS", .right), .init("SCHEDULE"), .init("KEEP"), .init("TARGETS"), .init("NEXT RUN"),
+            .init("NAME"), .init("SELECTS"), .init("VMS", .right), .init("SCHEDULE"), .init("KEEP"), .init("TARGETS"), .init("NEXT RUN"),
             .init("OPTIONS"), .init("DUE", .right, isWide: true), .init("ALERT AFTER", isWide: true),
         ])
         for plan in plans {
-            let tags: String = plan.tags.isEmpty ? "(all)" : plan.tags.joined(separator: ",")
+            let machines: [String] = plan.vms.prefix(4).map { "vm:\($0)" } + (plan.vms.count > 4 ? ["..."] : [])
+            let groups: [String] = plan.groups.map { "group:\($0)" }
+            let lists: String = plan.all ? "(all)" : (plan.tags + groups + machines).joined(separator: ",")
             let options: [String?] = [plan.freeze ? "freeze" : nil, plan.test ? "test" : nil]
             let next: String = plan.nextRunAt.map(QuantityText.time) ?? "off"
             let targets: [String] = plan.targets ?? []
             table.add([
-                plan.name, tags, plan.machines.description, schedule(of: plan), retention(of: plan), targets.joined(separator: ","), next,
+                plan.name, lists, plan.machines.description, schedule(of: plan), retention(of: plan), targets.joined(separator: ","), next,
                 options.compactMap(\.self).joined(separator: ","), plan.due.description, QuantityText.count(plan.alertAfterHours, "hour"),
             ])
         }
@@ -108,8 +110,8 @@ package enum BackupText {
         let what = "\(QuantityText.count(plan.machines, "virtual machine")) to \(plan.targets?.joined(separator: " and ") ?? "")"
         guard plan.isOn else { return "The plan \(plan.name) is off. To switch it on, run `ovm backup plan set \(plan.name) --on`." }
         let advice =
-            plan.machines == 0 && !plan.tags.isEmpty
-            ? "No machine has the tag \(plan.tags.joined(separator: " or ")) yet." : "To run it now: `ovm backup plan run \(plan.name)`."
+            plan.machines == 0
+            ? "The pool alerts until the plan selects a machine." : "To run it now: `ovm backup plan run \(plan.name)`."
         return "The plan \(plan.name) backs up \(what), \(schedule(of: plan)), and keeps \(retention(of: plan)). \(advice)"
     }
 

@@ -29,7 +29,8 @@ struct BackupPlanHandlers: Handlers {
     }
 
     func addBackupPlan(_ request: APIRequest, _ wanted: AddBackupPlanRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
-        let targets = try await state(for: request).backupTargets.map(\.name)
+        let state = try await state(for: request)
+        let targets = state.backupTargets.map(\.name)
         guard !targets.isEmpty else { throw APIRefusal(PoolRefusal(.backupConflict, .noBackupTarget)) }
         let usual = BackupPlanDefinition(
             name: try BackupHandlers.name(wanted.name), tags: [],
@@ -37,6 +38,9 @@ struct BackupPlanHandlers: Handlers {
             targets: targets.count == 1 ? targets : [], retention: BackupRetention(daily: 7, weekly: 4))
         var change = ChangeBackupPlanRequest()
         change.tags = wanted.tags
+        change.addVMs = wanted.vms
+        change.addGroups = wanted.groups
+        change.all = wanted.all ?? [wanted.tags, wanted.vms ?? [], wanted.groups ?? []].allSatisfy(\.isEmpty)
         change.targets = wanted.targets
         change.keep = wanted.keep
         change.isOn = wanted.isOn
@@ -48,7 +52,7 @@ struct BackupPlanHandlers: Handlers {
         change.testText = wanted.testText
         change.testTimeoutSeconds = wanted.testTimeoutSeconds
         (change.freeze, change.alertAfterHours) = (wanted.freeze, wanted.alertAfterHours)
-        let plan = try await changed(usual, by: change)
+        let plan = try await changed(usual, by: change, state)
         return try await answer(after: try await writes.write(.backup(.putPlan(plan, isNew: true)), for: request), plan.name, isNew: true)
     }
 
@@ -57,7 +61,7 @@ struct BackupPlanHandlers: Handlers {
         let written = try await writes.change(for: request) { () async throws(APIRefusal) in
             let state = try await self.state(for: request)
             let former = try Self.plan(name, in: state)
-            return (.backup(.putPlan(try await changed(former.definition, by: wanted), isNew: false)), former.changedAt)
+            return (.backup(.putPlan(try await changed(former.definition, by: wanted, state), isNew: false)), former.changedAt)
         }
         return try await answer(after: written, name)
     }
@@ -65,6 +69,9 @@ struct BackupPlanHandlers: Handlers {
     func runBackupPlan(_ request: APIRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
         let state = try await state(for: request)
         let plan = try Self.plan(try BackupHandlers.name(request.parameter("name")), in: state).definition
+        guard state.machinesToBackUp.contains(where: plan.selects) else {
+            throw APIRefusal(PoolRefusal(.backupConflict, .backupPlanIsEmpty(plan: plan.name)))
+        }
         let minute = clock.now().wall.milliseconds / 60_000 + (await offset(of: plan.schedule) ?? 0)
         let command = BackupCommand.runPlan(plan.name, minute: min(max(0, minute), BackupRun.slots.upperBound))
         return try await answer(after: try await writes.write(.backup(command), for: request), plan.name)
@@ -101,11 +108,11 @@ struct BackupPlanHandlers: Handlers {
         schedule.timeZone == "UTC" ? 0 : await api.backups?.minutesAheadOfUTC(in: schedule.timeZone).map(Int64.init)
     }
 
-    private func changed(_ former: BackupPlanDefinition, by change: ChangeBackupPlanRequest) async throws(APIRefusal)
+    private func changed(_ former: BackupPlanDefinition, by change: ChangeBackupPlanRequest, _ state: PoolView) async throws(APIRefusal)
         -> BackupPlanDefinition
     {
         var plan = former
-        if let tags = change.tags { plan.tags = try RequestValues.selectors(tags, most: .max) }
+        try plan.select(by: change, in: state)
         if let targets = change.targets { plan.targets = try targets.map { (text) throws(APIRefusal) in try BackupHandlers.name(text) } }
         if let text = change.at {
             guard let match = text.wholeMatch(of: #/([01]?[0-9]|2[0-3]):([0-5][0-9])/#), let hour = Int(match.1), let minute = Int(match.2)
@@ -159,6 +166,9 @@ struct BackupPlanHandlers: Handlers {
             everyHours: schedule.everyHours, days: (0..<7).filter { schedule.days >> $0 & 1 == 1 }.map { BackupSchedule.dayWords[$0] },
             timeZone: schedule.timeZone, keep: keep, isOn: plan.isOn, freeze: plan.freezes, test: plan.restoreTest != nil,
             alertAfterHours: plan.mostAgeHours, machines: counts.machines, due: counts.due)
+        document.all = plan.isForAll
+        document.vms = plan.machines.compactMap { state.machine(withUUID: $0)?.name.text }.sorted()
+        document.groups = state.groups.values.filter { plan.groups.contains($0.id) }.map(\.name.text).sorted()
         document.targets = showsTargets ? plan.targets.map(\.text) : nil
         (document.testText, document.testTimeoutSeconds) = (plan.restoreTest?.consoleText, plan.restoreTest?.timeoutSeconds)
         if plan.isOn, let offset = await offset(of: schedule) {

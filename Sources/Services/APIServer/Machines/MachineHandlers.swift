@@ -57,13 +57,15 @@ struct MachineHandlers: Handlers {
         }
         let preferred = try Self.preferredServers(wanted.preferredServers ?? [])
         let autostart = try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds)
-        let definition = MachineDefinition(
+        var definition = MachineDefinition(
             name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements,
             preferredServers: preferred, configuredName: read.configuredName, autostart: AutostartSettings().changed(by: autostart),
             group: try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) },
             // The settings of a template were allowed when the template was created.
             hostSettings: api.review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
             startsWhenReady: wanted.start ?? false, protection: try ProtectionReading.wish(wanted.protect) ?? .auto)
+        definition.tags = try Self.tags(wanted.tags ?? [])
+        definition.backupPlan = try wanted.backupPlan.map { (text) throws(APIRefusal) in try BackupHandlers.name(text) }
         return try await create(definition, guest, read, request)
     }
 
@@ -119,6 +121,16 @@ struct MachineHandlers: Handlers {
     func deleteMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let withDisks = try RequestValues.isSet("disks", request)
         return try await writes.writeEnding(.machine(try References.machine(request), .delete(withDisks: withDisks)), for: request)
+    }
+
+    private static func tags(_ texts: [String]) throws(APIRefusal) -> [TagKey: String] {
+        try RequestValues.check(texts.count, "A new virtual machine can have", 0...MachineDefinition.mostTags, "tags")
+        var tags: [TagKey: String] = [:]
+        for tag in try RequestValues.selectors(texts, most: .max) {
+            guard tags[tag.key] == nil else { throw .badValue("tag", tag.description, expected: "each key only once") }
+            tags[tag.key] = tag.value ?? ""
+        }
+        return tags
     }
 
     private static func preferredServers(_ names: [String]) throws(APIRefusal) -> [MemberReference] {

@@ -32,7 +32,7 @@ enum OpenAPIExample {
         case .integer, .number: return JSONValue(numbers[path] ?? numbers[property] ?? 1)
         case .whole(let range): return JSONValue(min(max(numbers[path] ?? numbers[property] ?? 1, range.lowerBound), range.upperBound))
         case .oneOf(let allowed): return JSONValue(numbers[property] ?? allowed.first ?? 1)
-        case .boolean: return .boolean(!["inMaintenance", "force", "locked"].contains(property))
+        case .boolean: return .boolean(!["inMaintenance", "force", "locked"].contains(property) && path != "BackupPlan.all")
         case .nullable(let inner): return value(of: inner, called: path)
         case .list(let element, _): return [value(of: element, called: path)]
         case .map(keys: .form(let keys), let values): return [keys.example: value(of: values, called: path)]
@@ -51,6 +51,9 @@ enum OpenAPIExample {
         "AddBackupTarget.readOnly", "AddBackupTarget.takeOver", "ChangeBackupTarget.readOnly", "ChangeBackupTarget.takeOver",
         "CheckBackupTarget.acceptLoss", "RestoreBackup.allowHoles",
         "AdoptedObject.confirmation", "RestoredObject.confirmation",
+        "AddBackupPlan.all", "AddBackupPlan.vms", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addVMs",
+        "ChangeBackupPlan.removeVMs", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
+        "CreateMachine.tags",
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",

@@ -201,6 +201,7 @@ enum OpenAPIProblems {
         "changeBackupTarget": PoolRefusal(.backupConflict, .backupTargetIsOther(name: "nas")),
         "removeBackupTarget": PoolRefusal(.backupConflict, .backupTargetInPlan(name: "nas", plan: "nightly")),
         "addBackupPlan": PoolRefusal(.backupConflict, .backupPlanExists(plan: "nightly")),
+        "runBackupPlan": PoolRefusal(.backupConflict, .backupPlanIsEmpty(plan: "nightly")),
         "createRule": PoolRefusal(.ruleNameTaken, .ruleExists(rule: "spread-web")),
         "createAccount": PoolRefusal(.accountNameTaken, .accountExists(account: "anna")),
         "replaceToken": accountExpired, "addAccessToken": accountExpired,

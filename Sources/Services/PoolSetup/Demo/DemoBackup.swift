@@ -33,10 +33,10 @@ struct DemoBackup {
 
     private func backUp() async throws {
         let name = Self.machine
-        let request = CreateMachineRequest(name: name, memoryMiB: 256, virtualCPUs: 1, disks: [NewDiskRequest(sizeMiB: 256)])
+        var request = CreateMachineRequest(name: name, memoryMiB: 256, virtualCPUs: 1, disks: [NewDiskRequest(sizeMiB: 256)])
+        request.tags = ["\(Self.tag.key)=\(Self.tag.value)"]
         let created = try await pool.ask { try await $0.createMachine(request) }
         if let task = created.task { try await pool.awaitTask(task, of: name) }
-        _ = try await pool.ask { try await $0.putTag(Self.tag.key, Self.tag.value, on: name) }
         let start = try await pool.ask { try await $0.startMachine(name) }
         _ = try await pool.ask { try await $0.waitForTask(start.id) }
         _ = try await pool.ask { try await $0.call(BackupAPI.runBackupPlan, "nightly") }

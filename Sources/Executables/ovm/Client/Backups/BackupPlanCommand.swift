@@ -5,9 +5,10 @@ import ArgumentParser
 /// `ovm backup plan`
 struct BackupPlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "plan", abstract: "Manage the plans that back up virtual machines by their tags.",
+        commandName: "plan", abstract: "Manage the plans that back up virtual machines.",
         discussion: """
-            Administrators manage the plans. A machine gets a plan by its tags. An alert opens when its last good backup is too old.
+            Administrators manage the plans. A plan selects machines by their tags, groups or names. An alert opens when the last good \
+            backup of a machine is too old, or when a plan selects no machine.
 
               ovm backup plan add nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
               ovm backup plan ls
@@ -18,7 +19,10 @@ struct BackupPlanCommand: AsyncParsableCommand {
     struct PlanOptions: ParsableArguments {
         @Option(help: ArgumentHelp("Select the machines with this tag. You can repeat the option.", valueName: "key[=value]"))
         var tag: [String] = []
-        @Flag(help: "Select all machines.") var all = false
+        @Option(help: ArgumentHelp("Add these machines to the plan.", valueName: "vm,vm")) var vm: [NameListArgument] = []
+        @Option(help: ArgumentHelp("Add these groups to the plan, with their present and future machines.", valueName: "group,group"))
+        var group: [NameListArgument] = []
+        @Flag(inversion: .prefixedNo, help: "Select all machines.") var all: Bool?
         @Option(help: ArgumentHelp("The targets, with commas between them. A new plan has the pool's only one.", valueName: "targets"))
         var to: [NameListArgument] = []
         @Option(help: ArgumentHelp("The time of the day. A new plan has 02:00.", valueName: "hh:mm")) var at: String?
@@ -41,13 +45,18 @@ struct BackupPlanCommand: AsyncParsableCommand {
         @Flag(help: "Let the plan run by itself. A new plan is on.") var on = false
         @Flag(help: "Do not let the plan run by itself.") var off = false
 
+        var hasLists: Bool { !tag.isEmpty || !vm.isEmpty || !group.isEmpty }
+
         func validate() throws { _ = try request() }
 
         func request() throws -> ChangeBackupPlanRequest {
-            guard !all || tag.isEmpty else { throw ValidationError("Give either --tag or --all.") }
+            guard all != true || !hasLists else { throw ValidationError("--all cannot be combined with --tag, --vm or --group.") }
             guard !on || !off else { throw ValidationError("Give either --on or --off.") }
             var request = ChangeBackupPlanRequest()
-            request.tags = all || !tag.isEmpty ? tag : nil
+            request.all = all
+            request.tags = tag.isEmpty ? nil : tag
+            request.addVMs = vm.names
+            request.addGroups = group.names
             request.targets = to.names
             request.isOn = on || off ? on : nil
             request.at = at
@@ -93,6 +102,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
                 deletes the last backup of a machine. Each run also saves the pool's accounts, groups, rules, templates and plans.
 
                   ovm backup plan add nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4 --to offsite
+                  ovm backup plan add shop --group shop --vm db01,db02
                   ovm backup plan add weekly --all --days sun --keep weekly=8,monthly=12 --test
                 """)
 
@@ -102,12 +112,15 @@ struct BackupPlanCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
 
         func validate() throws {
-            guard plan.all || !plan.tag.isEmpty else { throw ValidationError("Select the machines with --tag or --all.") }
+            guard plan.all != nil || plan.hasLists else { throw ValidationError("Select the machines with --tag, --vm, --group or --all.") }
         }
 
         func run() async throws {
             let given = try plan.request()
             var request = AddBackupPlanRequest(name: name, tags: plan.tag)
+            request.all = given.all ?? false
+            request.vms = given.addVMs
+            request.groups = given.addGroups
             request.targets = given.targets
             request.keep = given.keep
             request.isOn = given.isOn
@@ -158,16 +171,28 @@ struct BackupPlanCommand: AsyncParsableCommand {
 
         @Argument(help: "The plan.") var name: String
         @OptionGroup var plan: PlanOptions
+        @Option(name: .customLong("remove-vm"), help: ArgumentHelp("Remove these machines from the plan.", valueName: "vm,vm"))
+        var removeVM: [NameListArgument] = []
+        @Option(help: ArgumentHelp("Remove these groups from the plan.", valueName: "group,group")) var removeGroup: [NameListArgument] = []
+        @Flag(help: "Remove all former tags from the plan.") var removeTags = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
 
+        private func request() throws -> ChangeBackupPlanRequest {
+            var request = try plan.request()
+            request.removeVMs = removeVM.names
+            request.removeGroups = removeGroup.names
+            if removeTags { request.tags = plan.tag }
+            return request
+        }
+
         func validate() throws {
-            guard try plan.request() != ChangeBackupPlanRequest() else { throw ValidationError("Name at least one value, such as --at.") }
+            guard try request() != ChangeBackupPlanRequest() else { throw ValidationError("Name at least one value, such as --at.") }
         }
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let changed = try await client.call(BackupAPI.changeBackupPlan, name, body: try plan.request())
+                let changed = try await client.call(BackupAPI.changeBackupPlan, name, body: try request())
                 try console.confirm(changed, BackupText.sentence(of: changed))
             }
         }
@@ -179,7 +204,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
             discussion: """
                 The run goes on without this command. The pool tries a failed backup twice more, ten minutes apart.
 
-                Exit status 1: a backup has failed.
+                Exit status 1: a backup has failed, or the plan selects no machine.
 
                   ovm backup plan run nightly
                 """)

@@ -62,6 +62,10 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         help: ArgumentHelp("Share the virtual machine with this group (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
+    @Option(help: ArgumentHelp("A tag of the virtual machine. Repeatable.", valueName: "key[=value]"))
+    var tag: [String] = []
+    @Option(help: ArgumentHelp("The backup plan. Only administrators may choose one that does not select the machine.", valueName: "name"))
+    var plan: String?
 
     func validate() throws {
         if let name, name.hasSuffix(".cfg"), file == nil {
@@ -91,6 +95,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             (request.firmware, request.os) = (hardware.firmware, hardware.os)
             (request.bootOrder, request.description) = (boot, description)
             request.protect = autostart.protect?.rawValue
+            request.tags = tag.isEmpty ? nil : tag
+            request.backupPlan = plan
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)
             for warning in made.warnings {
