@@ -61,6 +61,7 @@ struct BackupCommandTests {
         let last = try #require(try backups(of: "shop").first)
 
         #expect(try disk(of: last, key: key, bytes: 12 << 20) == Data(contentsOf: image))
+        #expect(try output("backup target ls -o json").contains("backup-target-on-own-disk"))
         #expect(try ovm("backup rm \(last)").errors.contains("--force"))
         #expect(try !(output("event ls -o json") + output("backup target ls -o json") + output("task ls -o json")).contains(key))
 

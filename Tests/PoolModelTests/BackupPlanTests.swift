@@ -42,4 +42,20 @@ import Testing
 
         #expect(BackupRetention(daily: 7).expired(among: slots) == [7])
     }
+
+    @Test("a target inside a repository or on a server's own disk has a warning, also behind a link")
+    func warnsAboutPlace() throws {
+        let place = RepositoryPlace(kind: .folder, location: "/OVS", identity: UniqueIdentifier(high: 1, low: 1))
+        let repository = Repository(id: RepositoryID(1), name: try #require(RepositoryName("main")), place: place)
+        let name = try #require(BackupName("nas"))
+        func codes(_ path: String, isShared: Bool) -> [String] {
+            var target = BackupTargetDefinition(name: name, access: BackupAccess(address: "/mnt/link", key: ""), identity: "a")
+            target.folder = BackupFolder(path: path, isShared: isShared)
+            return target.warnings(beside: [repository]).map(\.code)
+        }
+
+        #expect(codes("/OVS/backup", isShared: true) == ["backup-target-in-repository"])
+        #expect(codes("/var/backup", isShared: false) == ["backup-target-on-own-disk"])
+        #expect(codes("/OVS2", isShared: true).isEmpty)
+    }
 }

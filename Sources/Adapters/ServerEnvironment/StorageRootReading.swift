@@ -32,6 +32,12 @@ package enum StorageRootReading {
         }
     }
 
+    /// Finds out where the folder of a backup target is. Blocks as long as its file system does not answer.
+    package static func backupFolder(at path: String) -> BackupFolder {
+        let real = realPath(path) ?? path
+        return BackupFolder(path: real, isShared: read([real], former: []).first?.isShared ?? false)
+    }
+
     /// Returns the free space that is reported to the pool, in steps of a sixteenth of the size. It keeps `former` as long as that much is
     /// free and the difference is less than two steps. Each change is a write to the pool's log, so a disk that fills up must not cause one
     /// every second.

@@ -71,6 +71,8 @@ extension WireBackupTargetDefinition {
         self.init()
         let access = definition.access
         name = definition.name.text
+        folderPath = definition.folder?.path ?? ""
+        isFolderShared = definition.folder?.isShared ?? false
         identity = definition.identity
         lockDays = Int32(clamping: definition.lockDays)
         address = access.address
@@ -97,6 +99,7 @@ extension WireBackupTargetDefinition {
         var definition = BackupTargetDefinition(
             name: try WireField.backupName(name), access: access, identity: identity, lockDays: Int(lockDays))
         definition.isReadOnly = isReadOnly
+        if !folderPath.isEmpty { definition.folder = BackupFolder(path: folderPath, isShared: isFolderShared) }
         return definition
     }
 }

@@ -78,6 +78,8 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible, Custom
 package struct BackupTargetDefinition: Hashable, Sendable {
     package let name: BackupName
     package var access: BackupAccess
+    /// Nil unless the address is a folder.
+    package var folder: BackupFolder?
     /// The identity of restic's repository: 64 hexadecimal digits.
     package let identity: String
     /// The default retention of a bucket with object lock, in days. 0 for other targets.

@@ -94,6 +94,8 @@ package struct TargetDamage: Hashable, Sendable {
 package struct OpenedTarget: Hashable, Sendable {
     /// The identity of the repository: 64 hexadecimal digits. Two addresses with one identity are the same target.
     package var identity: String
+    /// Nil unless the address is a folder.
+    package var folder: BackupFolder?
     /// Whether this call has created the repository.
     package var isNew: Bool
     /// Nil unless the target is a bucket with a default retention.

@@ -275,6 +275,7 @@ export function Targets({ view, canAct }) {
                 ${target.plans.length ? `Plans: ${target.plans.join(", ")}` : "No plan uses it"} ·${" "}
                 ${target.checkedAt ? html`last check: <${Time} at=${target.checkedAt} />` : "not checked yet"}
               </span>
+              ${target.warnings?.map(({ cause, remedy }) => html`<span key=${cause}>Warning: ${withRemedy(cause, remedy)}</span>`)}
               ${target.hostKeys.map((key) => html`<span key=${key} class="key">${key}</span>`)}
               ${target.fault && html`<span>${withRemedy(target.fault.cause, target.fault.remedy)}</span>`}
             </div>

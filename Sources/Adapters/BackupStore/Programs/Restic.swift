@@ -126,6 +126,7 @@ struct Restic {
         }
         guard Names.isIdentifier(configuration.id) else { throw BackupError(.damaged, "the repository has no identity") }
         var opened = OpenedTarget(identity: configuration.id, isNew: false)
+        opened.folder = folder.map { StorageRootReading.backupFolder(at: $0) }
         // Credentials without the right to read the retention can still store backups.
         do { opened.objectLock = try bucket?.objectLock() } catch { if error.kind != .denied { throw error } }
         return opened

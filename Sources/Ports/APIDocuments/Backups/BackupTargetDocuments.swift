@@ -29,6 +29,7 @@ package struct BackupTargetDocument: PageElement {
     package var checkedAt: APITime?
     package var fault: BackupFaultDocument?
     package var tasks: [UInt64]
+    package var warnings: [BackupFaultDocument]?
 
     package static let listKey = "targets"
     package static let schema = SchemaNotes(
@@ -45,6 +46,7 @@ package struct BackupTargetDocument: PageElement {
             Field("checkedAt", .time, "The end of the last check. Absent before the first one."),
             Field("fault", "A take-over, lost or damaged backups, or the failure of a check, the retention or the pool's own backup."),
             Field("tasks", "The tasks that work on the target, or wait for it."),
+            Field("warnings", "The risks of a folder inside a repository, or on a server's own disk. Absent if there are none."),
         ])
 
     package init(name: String, address: String, identity: String, compress: Bool, hostKeys: [String], plans: [String], tasks: [UInt64]) {

@@ -125,6 +125,10 @@ enum BackupWords {
         .backupTargetInPlan: """
         The plan "{plan}" uses the backup target "{name}". => Give the plan another target, or remove it[: `ovm backup plan rm {plan}`].
         """,
+        .backupTargetInRepository: """
+        The target is inside the repository "{repository}". If that storage is lost, its disks and their backups are lost together. => Add \
+        a target on other storage[: `ovm backup target add --help`].
+        """,
         .backupTargetIsEmpty: """
         The server finds no backups at the address of the target.{targetDetail? ({targetDetail})} => Check the address. A folder must be \
         mounted on all servers.
@@ -142,6 +146,10 @@ enum BackupWords {
         .backupTargetLocked: """
         Another program has locked the backup target.{targetDetail? ({targetDetail})} => Wait until it has ended. The lock of a program \
         that was killed ends after 30 minutes.
+        """,
+        .backupTargetOnOwnDisk: """
+        The folder of the target seems to be on a server's own disk. Other servers cannot use it, and the backups are lost with that \
+        server. => Add a target on NFS, SFTP or S3[: `ovm backup target add --help`].
         """,
         .backupTargetUnreachable: """
         The backup target does not answer.{targetDetail? ({targetDetail})} => Check the target, and the network from the server to it.

@@ -80,8 +80,9 @@ package enum BackupText {
                 tasks,
             ])
         }
+        let warnings: [String] = targets.flatMap { target in (target.warnings ?? []).map { "\(target.name): \($0.whole)" } }
         return Listing(
-            table: table, notes: targets.compactMap { target in target.fault.map { "\(target.name): \($0.whole)" } },
+            table: table, notes: targets.compactMap { target in target.fault.map { "\(target.name): \($0.whole)" } } + warnings,
             emptiness: targets.isEmpty ? "The pool has no backup target. To add one, read `ovm backup target add --help`." : nil)
     }
 

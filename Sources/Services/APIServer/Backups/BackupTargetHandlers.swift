@@ -126,7 +126,10 @@ struct BackupTargetHandlers: Handlers {
                         access.hostKeys = try await store.hostKeys(of: access.address)
                     }
                     let opened = try await store.open(access, mayCreate: mayCreate)
-                    return .success(.init(name: name, access: access, identity: opened.identity, lockDays: opened.objectLock?.days ?? 0))
+                    var target = BackupTargetDefinition(
+                        name: name, access: access, identity: opened.identity, lockDays: opened.objectLock?.days ?? 0)
+                    target.folder = opened.folder
+                    return .success(target)
                 } catch {
                     return .failure(error)
                 }
@@ -228,6 +231,8 @@ extension BackupTargetDocument {
             hostKeys: target.access.hostKeys, plans: state.backupPlans.filter { $0.definition.targets.contains(name) }.map(\.name.text),
             tasks: state.backupTasks(at: name).map(\.number))
         readOnly = target.writeObstacle != nil
+        let risks = definition.warnings(beside: state.repositories)
+        warnings = risks.isEmpty ? nil : risks.map { BackupFaultDocument($0, true) }
         objectLockDays = definition.lockDays > 0 ? definition.lockDays : nil
         checkedAt = target.checks > 0 || !target.checkFailure.isEmpty ? APITime(target.checkedAt) : nil
         fault = state.fault(of: target).map { BackupFaultDocument($0, true) }

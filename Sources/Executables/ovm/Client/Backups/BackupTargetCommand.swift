@@ -126,6 +126,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
                 }
                 let lock = target.objectLockDays.map { " Its bucket locks each object for \(QuantityText.count($0, "day"))." } ?? ""
                 let advice = sheet.map { " Store the recovery sheet \($0) outside the pool." } ?? ""
+                Console.warn(target.warnings?.map(\.whole))
                 try console.confirm(target, "The backup target \(target.name) was added.\(lock)\(advice)")
                 guard !unsaved.isEmpty else { return }
                 if options.answer.output == .table { try Console.write("\n" + unsaved) } else { Console.note(unsaved) }
@@ -190,6 +191,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.address = address
             try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
                 let target = try await client.call(BackupAPI.changeBackupTarget, name, body: request)
+                Console.warn(target.warnings?.map(\.whole))
                 try console.confirm(target, "The backup target \(target.name) answers at \(target.address).")
             }
         }
