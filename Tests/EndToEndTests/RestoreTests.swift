@@ -119,6 +119,7 @@ struct RestoreTests {
 
         let (found, ovm) = try pool()
         try ovm("pool restore --from vault --dry-run")
+        #expect(try ovm.run("pool restore --from vault --as-of 3d").status == 1)
         #expect(try ovm.names("vm ls").isEmpty)
         // The first run loses the target and its agent before the disks are complete.
         let server = try #require(found.file.servers.first?.name)

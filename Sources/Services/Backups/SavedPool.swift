@@ -113,6 +113,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var machines: [Machine]
     package var rules: [Rule]
     package var plans: [Plan]
+    /// The names of the disks that no machine has. No backup has their data.
+    package var looseDisks: [String]?
 
     package init(_ whole: PoolState) {
         let state = PoolView(whole, seenBy: .everything)
@@ -160,6 +162,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         machines = state.machinesInOrder.filter { !whole.restores.isTemporary($0.id) }.map {
             Machine(name: $0.name.text, uuid: $0.uuid.description)
         }
+        looseDisks = state.volumes.filter { $0.kind == .disk && state.machines(having: $0).isEmpty }.map(\.name.text).sorted()
         rules = state.rulesInOrder.map(\.definition).map {
             Rule(
                 name: $0.name.text, kind: $0.kind.rawValue, strength: $0.strength.rawValue, machines: $0.machines.map(\.text),

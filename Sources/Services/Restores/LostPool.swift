@@ -15,8 +15,8 @@ package enum LostObject: Sendable {
     case iso(SavedPool.File, RestoreSource)
     case template(SavedPool.Template, RestoreSource)
     case machine(RestoreSource)
-    /// A machine that is not restored, with the reason.
-    case absentMachine(name: String, reason: String)
+    /// A machine or a disk that is not restored, with the reason.
+    case absent(kind: String, name: String, reason: String)
     /// A rule, with those of its machines that the backup describes.
     case rule(SavedPool.Rule, [SavedPool.Machine])
     case plan(SavedPool.Plan)
@@ -27,34 +27,44 @@ package enum LostObject: Sendable {
     ///   - pool: the description of the lost pool, with its backup. Nil if the target has none.
     ///   - backups: all backups of the target.
     ///   - own: the identifier of the pool that is filled.
-    package static func all(of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?)
-        -> [LostObject]
-    {
+    ///   - time: later backups of machines are not used.
+    package static func all(
+        of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?, asOf time: PoolTime? = nil
+    ) -> [LostObject] {
         let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
         // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
-        func rank(_ one: RestoreSource) -> (Int, Int64) {
-            (one.pool == pool?.source.backup.subject.identifier ? 1 : 0, one.backup.sequence)
+        func rank(_ one: RestoreSource) -> (Int, Int, Int64) {
+            (one.isMade(by: time) ? 1 : 0, one.pool == pool?.source.backup.subject.identifier ? 1 : 0, one.backup.sequence)
         }
         let machines = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .machine }, by: \.backup.subject.identifier)
             .values.compactMap { $0.max { rank($0) < rank($1) } }
             .sorted { ($0.backup.subject.name, $1.backup.time, $0.backup.id) < ($1.backup.subject.name, $0.backup.time, $1.backup.id) }
-        guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map { .machine($0) } }
+        func absent(_ machine: RestoreSource, _ cause: String) -> LostObject {
+            let reason = "\(cause) To get it back, run `ovm backup restore \(machine.shortName)`."
+            return .absent(kind: "vm", name: machine.backup.subject.name, reason: reason)
+        }
+        func object(_ machine: RestoreSource) -> LostObject {
+            machine.isMade(by: time) ? .machine(machine) : absent(machine, "This machine has only backups after the chosen time.")
+        }
+        guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map(object) }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
         objects += (saved.networks ?? []).map(LostObject.network)
         objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
         for machine in machines {
             let (subject, isOfPool) = (machine.backup.subject, machine.pool == source.backup.subject.identifier)
             if listed.contains(subject.identifier.description) || isOfPool && machine.backup.time > source.backup.time {
-                objects.append(.machine(machine))
+                objects.append(object(machine))
             } else if isOfPool {
-                let reason = "The lost pool had deleted this machine. To get it back, run `ovm backup restore \(machine.shortName)`."
-                objects.append(.absentMachine(name: subject.name, reason: reason))
+                objects.append(absent(machine, "The lost pool had deleted this machine."))
+            } else if machine.pool != own {
+                objects.append(absent(machine, "The lost pool did not have this machine, but another pool has backed it up."))
             }
         }
         let stored = Set(machines.map(\.backup.subject.identifier.description))
         objects += saved.machines.filter { !stored.contains($0.uuid) }.map {
-            .absentMachine(name: $0.name, reason: "The target has no backup of this machine.")
+            .absent(kind: "vm", name: $0.name, reason: "The target has no backup of this machine.")
         }
+        objects += (saved.looseDisks ?? []).map { .absent(kind: "disk", name: $0, reason: "A disk without a machine has no backup.") }
         let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
         return objects + saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) } + saved.plans.map(LostObject.plan)
     }
@@ -63,7 +73,7 @@ package enum LostObject: Sendable {
     package var source: RestoreSource? {
         switch self {
         case .iso(_, let source), .template(_, let source), .machine(let source): source
-        case .group, .account, .network, .absentMachine, .rule, .plan: nil
+        case .group, .account, .network, .absent, .rule, .plan: nil
         }
     }
 
@@ -77,7 +87,7 @@ package enum LostObject: Sendable {
             case .iso(let file, _): ("iso", file.name)
             case .template(let template, _): ("template", template.name)
             case .machine(let source): ("vm", source.backup.subject.name)
-            case .absentMachine(let name, _): ("vm", name)
+            case .absent(let kind, let name, _): (kind, name)
             case .rule(let rule, _): ("rule", rule.name)
             case .plan(let plan): ("plan", plan.name)
             }
@@ -104,7 +114,7 @@ package enum LostObject: Sendable {
         case .network(let network): return state.network(network.name).map { _ in Present() }
         case .rule(let rule, _): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
         case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
-        case .absentMachine: return nil
+        case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }
             return Present(volumes: [iso], deletion: [.volume(.numbered(iso.id), .delete)])
@@ -142,7 +152,7 @@ package enum LostObject: Sendable {
             else { return nil }
             let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(owner.id), group: nil))
             return (command, "The machine gets its former owner \(owner.name).")
-        case .group, .account, .network, .iso, .template, .absentMachine, .plan: return nil
+        case .group, .account, .network, .iso, .template, .absent, .plan: return nil
         }
     }
 }

@@ -19,6 +19,9 @@ package struct RestoreSource: Sendable {
     package var pool: PoolID? { listed.pool }
     package var shortName: String { String(backup.id.prefix(8)) }
 
+    /// Whether the backup shows this time or an earlier one. Nil allows any time.
+    package func isMade(by time: PoolTime?) -> Bool { time.map { backup.time <= $0 } ?? true }
+
     package func has(_ disk: String) -> Bool { backup.disks.contains { $0.name == disk } }
 
     // MARK: Machines and owners

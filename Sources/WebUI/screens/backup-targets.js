@@ -185,25 +185,28 @@ const OBJECT_LOOKS = {
  * @param {AboutTarget} props
  */
 function PoolRestoreDialog({ target, view, onClose }) {
-  const [report, setReport] = useState(/** @type {API.PoolRestore & { isDryRun: boolean, repository?: string }} */ (null));
+  const [report, setReport] = useState(/** @type {API.PoolRestore & { isDryRun: boolean, choice: string }} */ (null));
   const { confirm, offer, box } = useConfirmation();
   const isComplete = report && report.next === undefined;
   const submit = async (/** @type {Form} */ form) => {
     if (isComplete && !report.isDryRun) return true;
     const repository = form.get("repository") || undefined;
-    const isDryRun = !report || (report.isDryRun && (!isComplete || report.repository !== repository));
+    const asOf = form.get("time") ? new Date(form.get("time")).toISOString() : undefined;
+    const backup = form.get("backup").trim() || undefined;
+    const choice = String([repository, asOf, backup]);
+    const isDryRun = !report || report.choice !== choice || (report.isDryRun && !isComplete);
     /** @type {API.RestoredObject[]} */
     const objects = [];
     /** @type {Pick<API.RestorePool, "backup" | "next">} */
-    let position = { backup: isDryRun ? undefined : report.backup };
+    let position = { backup: isDryRun ? backup : report.backup };
     do {
       const answer = await request("POST", "/pool/restore", {
-        body: { ...position, target: target.name, repository, dryRun: isDryRun, confirm },
+        body: { ...position, target: target.name, repository, asOf, dryRun: isDryRun, confirm },
       });
       objects.push(...answer.objects);
       // The list shows the failures first, and only so many.
       offer(objects.filter((object) => object.status === "failed").slice(0, MOST_ROWS).map((object) => object.confirmation));
-      setReport({ ...answer, objects, isDryRun, repository });
+      setReport({ ...answer, objects, isDryRun, choice });
       position = { backup: answer.backup, next: answer.next };
     } while (position.next !== undefined);
     return false;
@@ -221,12 +224,14 @@ function PoolRestoreDialog({ target, view, onClose }) {
     <${FormDialog} title=${`Restore a pool from ${target.name}`} action=${action} onClose=${onClose} onSubmit=${submit}>
       <p>
         This pool gets the accounts, templates, machines, rules and plans of a lost one. Nothing is overwritten. Machines and plans stay off,
-        because the old pool may still run.
+        because the old pool may still run. Snapshots, tokens, other targets, the pool's settings and the delivery of alerts do not come back.
       </p>
       <${RepositoryField} standard="Those with the former names" />
+      <${Field} label="As of" name="time" type="datetime-local" help="Optional, in your local time. Later backups are not used." />
+      <${Field} label="Backup of the pool" name="backup" help="Optional. Its ID chooses the pool, if several have used the target." />
       ${report && html`
         <p role="status">
-          ${report.pool ? `Pool ${report.pool} as of ${fullMoment(report.savedAt)}` : "Only backups of machines"}: ${count(report.total, "object")}.
+          ${report.pool ? `Pool ${report.pool}, with its description from ${fullMoment(report.savedAt)}` : "Only backups of machines"}: ${count(report.total, "object")}.
         </p>
         ${!isComplete && html`<${Progress} permille=${(1000 * objects.length) / report.total} label="Restore" />`}
         <ul class="devices alerts">
@@ -234,6 +239,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
             <li key=${`${object.kind} ${object.name}`}>
               <div>
                 <b>${object.kind === "vm" ? "machine" : object.kind} ${object.name}</b>
+                ${object.savedAt && html`<span>Backup from ${fullMoment(object.savedAt)}</span>`}
                 ${object.notes.map((note) => html`<span key=${note}>${note}</span>`)}
               </div>
               <${Status} status=${"isBusy" in object && object.isBusy ? BACKUP_LOOKS.running : OBJECT_LOOKS[object.status]} />

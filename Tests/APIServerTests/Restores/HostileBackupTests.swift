@@ -93,6 +93,37 @@ struct HostileBackupTests {
         #expect(objects.compactMap { if case .machine(let source) = $0 { source.backup.id } else { nil } } == ["3", "1"])
     }
 
+    @Test("a pool as of a time gets no later backup, also after a second disaster, and each other machine is named")
+    func choosesBackupsByTime() async throws {
+        let first = UniqueIdentifier(high: 1, low: 1)
+        let second = UniqueIdentifier(high: 2, low: 2)
+        let target = try #require(BackupName("vault"))
+        func backup(_ number: Int64, _ name: String, _ uuid: UniqueIdentifier, by pool: UniqueIdentifier) -> RestoreSource {
+            let subject = BackupSubject(kind: uuid == pool ? .pool : .machine, identifier: uuid, name: name, labels: ["pool": "\(pool)"])
+            let stored = StoredBackup(id: "\(number)", subject: subject, time: PoolTime(milliseconds: number), sequence: number, disks: [])
+            return RestoreSource(ListedBackup(stored, at: target))
+        }
+        let backups = [
+            backup(1, "web", web.uuid, by: first), backup(2, "early", UniqueIdentifier(high: 3, low: 3), by: first),
+            backup(4, "web", web.uuid, by: second), backup(5, "web", web.uuid, by: second),
+            backup(6, "late", UniqueIdentifier(high: 4, low: 4), by: second),
+        ]
+        let description = (SavedPool(await pool.scene.gateway.state), backup(3, "pool", second, by: second))
+        func outcome(asOf time: Int64) -> [String] {
+            LostObject.all(of: description, backups, into: nil, asOf: PoolTime(milliseconds: time)).compactMap { object -> String? in
+                switch object {
+                case .machine(let source): source.backup.id
+                case .absent("vm", let name, _): name
+                default: nil
+                }
+            }
+        }
+
+        #expect(outcome(asOf: 3) == ["early", "late", "1"])
+        #expect(outcome(asOf: 4) == ["early", "late", "4"])
+        #expect(outcome(asOf: 6) == ["early", "6", "5"])
+    }
+
     @Test("a vm.cfg that is not valid, or lacks a disk of the backup, is refused", arguments: ["disk = [", "disk = ['/a,raw,xvdz,w']"])
     func refusesMismatch(settings: String) async throws {
         await #expect(throws: APIRefusal.self) {

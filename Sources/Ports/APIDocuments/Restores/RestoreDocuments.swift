@@ -126,6 +126,7 @@ package struct RestoreTestDocument: PageElement {
 package struct RestorePoolRequest: APIObject {
     package var target: String
     package var backup: String?
+    package var asOf: String?
     package var repository: String?
     package var dryRun: Bool?
     package var next: Int?
@@ -136,6 +137,7 @@ package struct RestorePoolRequest: APIObject {
         [
             Field("target", .backupName, "The name of the backup target in this pool."),
             Field("backup", .backupIdentifier, "The identifier of the backup that describes the lost pool. Default: the newest one."),
+            Field("asOf", .time, "Uses only the backups up to this time. An older `backup` than the newest of its pool needs it."),
             Field("repository", .repositoryName, "The repository for all disks. Default: the one with the former name, if it exists."),
             Field("dryRun", "Whether to report only, and change nothing."),
             Field("next", .whole(0...Int(Int32.max)), "`next` of the previous answer."),
@@ -191,12 +193,14 @@ package struct RestoredObjectDocument: APIObject {
     package static let schema = SchemaNotes(
         "RestoredObject", "An object of a lost pool.",
         [
-            Field("kind", .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan"]), "The kind of the object."),
+            Field(
+                "kind", .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan", "disk"]),
+                "The kind of the object."),
             Field("name", "Its name."),
             Field(
                 "status", .words(["restored", "new", "present", "left-out", "failed"]),
                 "`new` in a dry run; `present` if this pool has it already; `left-out` if the target has nothing to restore it from."),
-            Field("savedAt", "The time of a machine's backup; absent for other objects."),
+            Field("savedAt", "The time of a machine's backup; absent for other objects, and for a machine that is `present`."),
             Field("notes", "The cause of a failure, or the differences from the original, in sentences."),
             Field("task", "The task that restores its disks; absent if there is none."),
             Field(

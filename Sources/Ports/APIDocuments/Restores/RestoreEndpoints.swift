@@ -44,7 +44,8 @@ package enum RestoreAPI {
             """
             For administrators. Restores groups, accounts, ISO files, templates, the newest backup of each virtual machine, rules and \
             plans. Machines and plans stay off. Objects that this pool has already stay as they are, so you can repeat the restore. One \
-            request takes a few seconds and may not reach all objects: repeat it with `backup` and `next` of the answer.
+            request takes a few seconds and may not reach all objects: repeat it with `backup` and `next` of the answer. With `asOf`, \
+            the pool comes back as it was at that time.
             """,
             problems: [.notFound, .conflict])
     }

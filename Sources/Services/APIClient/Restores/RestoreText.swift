@@ -28,7 +28,7 @@ package enum RestoreText {
     }
 
     /// - Parameter isTrial: whether nothing was changed.
-    package static func text(of restore: PoolRestoreDocument, isTrial: Bool) -> TextBlocks {
+    package static func text(of restore: PoolRestoreDocument, asOf time: APITime?, isTrial: Bool) -> TextBlocks {
         var table = TextTable([.init("KIND"), .init("NAME"), .init("RESULT", isStatus: true), .init("BACKUP OF")])
         let words = ["left-out": "left out", "present": "in the pool already"]
         for object in restore.objects {
@@ -36,9 +36,14 @@ package enum RestoreText {
         }
         let notes = restore.objects.flatMap { object in object.notes.map { "\(object.kind) \(object.name): \($0)" } }
         func count(_ status: String) -> Int { restore.objects.count { $0.status == status } }
+        let limit: String = time.map { " up to \(QuantityText.time($0))" } ?? ""
         let source =
-            restore.savedAt.map { "The source is the pool \"\(restore.pool ?? "")\" as of \(QuantityText.time($0))." }
-            ?? "The target has no description of a pool, but only backups of machines."
+            restore.savedAt.map { "The description of the pool \"\(restore.pool ?? "")\" is from \(QuantityText.time($0))." }
+            ?? "The target has no description of a pool\(limit), but only backups of machines."
+        let scope = [
+            "Each machine comes from its newest backup\(limit).",
+            "Snapshots, tokens, the other backup targets, the pool's settings and the delivery of alerts do not come back.",
+        ]
         let sums = """
             \(isTrial ? "\(count("new")) new" : "\(count("restored")) restored"), \(count("present")) in the pool already, \
             \(count("left-out")) left out, \(count("failed")) failed.
@@ -51,7 +56,7 @@ package enum RestoreText {
             --all`), take the target over (`ovm backup target set NAME --take-over`), and \
             switch the plans on (`ovm backup plan set NAME --on`).
             """
-        return TextBlocks([table] + lines(notes) + lines([source, sums, advice]))
+        return TextBlocks([table] + lines(notes) + lines([source] + scope) + lines([sums, advice]))
     }
 
     private static func lines(_ lines: [String]) -> [any StyledText] {

@@ -22,6 +22,7 @@ struct PoolRestoreHandlers: Handlers {
         let request = given.with(idempotencyKey: nil)
         let caller = try await callers.caller(of: request)
         try RequestValues.check(wanted.next ?? 0, "position", 0...Int(Int32.max))
+        let time = try Self.time(wanted.asOf)
         let read = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             if let name = wanted.repository { _ = try state.repository(atPath: name) } else { _ = try state.repository(for: .zero) }
             return state.pool?.pool
@@ -32,11 +33,16 @@ struct PoolRestoreHandlers: Handlers {
         }
         if let failure = listing.failure { throw APIRefusal(PoolRefusal(.backupTargetFailed, failure)) }
         let backups = listing.backups.map(RestoreSource.init)
+        if let oldest = backups.min(by: { $0.backup.time < $1.backup.time }), !oldest.isMade(by: time) {
+            throw APIRefusal(
+                .conflict, cause: "The oldest backup of the target is from \(APITime(oldest.backup.time)).", remedy: "Choose a later time.")
+        }
         var pool: (saved: SavedPool, source: RestoreSource)?
-        if let source = try Self.description(wanted.backup, among: backups, besides: read.document) {
+        if let source = try Self.description(wanted.backup, among: backups, besides: read.document, asOf: time) {
+            if time == nil, wanted.next == nil { try Self.requireNewest(source, among: backups) }
             pool = (try await source.read(SavedPool.self, from: SavedPool.file, for: request, api), source)
         }
-        let objects = LostObject.all(of: pool, backups, into: read.document)
+        let objects = LostObject.all(of: pool, backups, into: read.document, asOf: time)
         guard !objects.isEmpty else {
             throw APIRefusal(
                 .conflict, cause: "The target \(APIRefusal.shown(wanted.target)) has no backups of another pool.",
@@ -49,6 +55,12 @@ struct PoolRestoreHandlers: Handlers {
             var document = object.document
             if case .machine(let source) = object, let lost = pool?.source.backup.subject.identifier, source.pool != lost {
                 document.notes.append("The lost pool has no backup of this machine. Another pool has made the backup \(source.shortName).")
+            }
+            // After a second disaster, the newest data may come from a pool that has never saved its description.
+            if case .machine(let source) = object, let newer = Self.newest(after: source, among: backups, asOf: time),
+                newer.pool != read.document, newer.pool != source.pool
+            {
+                document.notes.append("Another pool has made the newer backup \(newer.shortName) of this machine.")
             }
             do throws(APIRefusal) { try await restore(object, &document, wanted, caller, request) } catch {
                 // Without an outcome, the next request finds out what was restored.
@@ -65,12 +77,41 @@ struct PoolRestoreHandlers: Handlers {
                 objects: done, total: objects.count, next: next < objects.count ? next : nil), read)
     }
 
+    /// Lists show the times of backups in whole seconds, so such a time includes its whole second.
+    private static func time(_ text: String?) throws(APIRefusal) -> PoolTime? {
+        guard let text else { return nil }
+        guard let given = APITime(internet: text)?.milliseconds else {
+            throw .badField("asOf", text, expected: "a time such as 2011-06-30T08:05:09Z")
+        }
+        return PoolTime(milliseconds: given % 1_000 == 0 ? given + 999 : given)
+    }
+
+    /// The newest backup of the same machine or pool. Nil if that is `source` itself.
+    private static func newest(after source: RestoreSource, among backups: [RestoreSource], asOf time: PoolTime?) -> RestoreSource? {
+        let subject = source.backup.subject
+        let same = backups.filter { $0.backup.subject.identifier == subject.identifier && $0.backup.subject.kind == subject.kind }
+        let later = same.filter { $0.isMade(by: time) && $0.backup.sequence > source.backup.sequence }
+        return later.max { $0.backup.sequence < $1.backup.sequence }
+    }
+
+    /// An operator who chooses an old description expects old machines too. Their newest backups may be those after an attack.
+    private static func requireNewest(_ source: RestoreSource, among backups: [RestoreSource]) throws(APIRefusal) {
+        guard newest(after: source, among: backups, asOf: nil) != nil else { return }
+        throw APIRefusal(
+            .conflict,
+            cause: "Backup \(source.shortName) is an older description of the pool, but the machines would get their newest backups.",
+            remedy: RemedyDocument(
+                text: "Choose the time for the machines.",
+                commandLine: "Choose the time for the machines with `--as-of TIME`. `ovm backup ls` shows the times of the backups."))
+    }
+
     /// Chooses the backup that describes the lost pool. Nil if the target has none.
-    private static func description(_ wanted: String?, among backups: [RestoreSource], besides own: PoolID?) throws(APIRefusal)
-        -> RestoreSource?
+    private static func description(_ wanted: String?, among backups: [RestoreSource], besides own: PoolID?, asOf time: PoolTime?)
+        throws(APIRefusal) -> RestoreSource?
     {
         let all = backups.filter { $0.backup.subject.kind == .pool }
-        let newest = Dictionary(grouping: all.filter { $0.backup.subject.identifier != own }, by: \.backup.subject.identifier)
+        let usable = all.filter { $0.backup.subject.identifier != own && $0.isMade(by: time) }
+        let newest = Dictionary(grouping: usable, by: \.backup.subject.identifier)
             .values.compactMap { $0.max { $0.backup.sequence < $1.backup.sequence } }.sorted { $0.backup.time > $1.backup.time }
         let choice = newest.prefix(8).map {
             "\($0.shortName) (pool \(APIRefusal.shown($0.backup.subject.name)), \(APITime(milliseconds: $0.backup.time.milliseconds)))"
@@ -108,6 +149,12 @@ struct PoolRestoreHandlers: Handlers {
         if let present = object.present(in: try await state(request)) {
             guard present.hasFailed else {
                 (document.status, document.task) = ("present", present.task?.number)
+                // An earlier run may have taken another backup.
+                document.savedAt = nil
+                if wanted.asOf != nil, case .machine(let source) = object {
+                    document.notes.append(
+                        "The machine stays as it is. If it is from another time, run `ovm backup restore \(source.shortName) --in-place`.")
+                }
                 guard let completion = object.completion(in: try await state(request), by: caller) else { return }
                 if !isTrial { _ = try await writes.write(completion.command, for: request) }
                 document.notes.append(completion.note)
@@ -140,7 +187,7 @@ struct PoolRestoreHandlers: Handlers {
         case .template(let template, let source): return try reading.command(template, from: source, api.review)
         case .rule(let rule, let members): return try reading.command(rule, with: members)
         case .plan(let plan): return try reading.command(plan)
-        case .absentMachine(_, let reason):
+        case .absent(_, _, let reason):
             notes.append(reason)
             return nil
         case .machine(let source):

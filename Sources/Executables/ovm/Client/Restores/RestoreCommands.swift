@@ -212,6 +212,7 @@ struct PoolRestoreCommand: AsyncParsableCommand {
 
               ovm pool restore --from offsite --dry-run
               ovm pool restore --from offsite
+              ovm pool restore --from offsite --as-of 2011-06-27T12:00:00+02:00
             """)
 
     @OptionGroup var options: ClientOptions
@@ -221,6 +222,8 @@ struct PoolRestoreCommand: AsyncParsableCommand {
     var target: String
     @Option(help: ArgumentHelp("The backup that describes the lost pool (default: the newest one).", valueName: "id"))
     var backup: String?
+    @Option(help: ArgumentHelp("Use only the backups up to this time: 3d (three days ago), or 2011-06-30T08:05:09Z.", valueName: "time"))
+    var asOf: MomentArgument?
     @OptionGroup var place: RestorePlaceArgument
     @Flag(help: "Only show what would be restored.")
     var dryRun = false
@@ -230,6 +233,7 @@ struct PoolRestoreCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
             var request = RestorePoolRequest(target: target, backup: backup, repository: place.repository, dryRun: dryRun ? true : nil)
             request.confirm = confirm.codes
+            request.asOf = asOf?.time.description
             var restore = try await client.call(RestoreAPI.restorePool, body: request)
             while let next = restore.next {
                 Console.note("\(next) of \(restore.total) objects are read.\n")
@@ -238,7 +242,7 @@ struct PoolRestoreCommand: AsyncParsableCommand {
                 (restore.objects, restore.next) = (restore.objects + part.objects, part.next)
             }
             if !wait.noWait, !dryRun { restore.objects = try await settled(restore.objects, client) }
-            try console.show(restore) { RestoreText.text(of: restore, isTrial: dryRun) }
+            try console.show(restore) { RestoreText.text(of: restore, asOf: asOf?.time, isTrial: dryRun) }
             guard restore.objects.contains(where: { $0.status == "failed" }) else { return }
             Console.complain(
                 "Some objects \(dryRun ? "cannot be" : "were not") restored. Fix the causes above, then run the command again.")
