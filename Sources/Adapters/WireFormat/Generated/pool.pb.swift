@@ -1408,6 +1408,17 @@ nonisolated struct WireCreateMachine: @unchecked Sendable {
     set {_uniqueStorage()._firewall = newValue}
   }
 
+  /// These are only in the command. The tags are sorted.
+  var tags: [WireTag] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
+
+  var backupPlan: String {
+    get {_storage._backupPlan}
+    set {_uniqueStorage()._backupPlan = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3768,6 +3779,8 @@ nonisolated struct WireBackupSource: Sendable {
 
   var allowsHoles: Bool = false
 
+  var spaceMebibytes: Int64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4826,115 +4839,111 @@ nonisolated struct WirePackageContents: Sendable {
   init() {}
 }
 
-nonisolated struct WireStorageFindings: Sendable {
+nonisolated struct WireStorageFindings: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var mebibytes: Int64 {
-    get {_mebibytes ?? 0}
-    set {_mebibytes = newValue}
+    get {_storage._mebibytes ?? 0}
+    set {_uniqueStorage()._mebibytes = newValue}
   }
   /// Returns true if `mebibytes` has been explicitly set.
-  var hasMebibytes: Bool {self._mebibytes != nil}
+  var hasMebibytes: Bool {_storage._mebibytes != nil}
   /// Clears the value of `mebibytes`. Subsequent reads from it will return its default value.
-  mutating func clearMebibytes() {self._mebibytes = nil}
+  mutating func clearMebibytes() {_uniqueStorage()._mebibytes = nil}
 
-  var digest: Data = Data()
+  var digest: Data {
+    get {_storage._digest}
+    set {_uniqueStorage()._digest = newValue}
+  }
 
   var identity: WireUuid {
-    get {_identity ?? WireUuid()}
-    set {_identity = newValue}
+    get {_storage._identity ?? WireUuid()}
+    set {_uniqueStorage()._identity = newValue}
   }
   /// Returns true if `identity` has been explicitly set.
-  var hasIdentity: Bool {self._identity != nil}
+  var hasIdentity: Bool {_storage._identity != nil}
   /// Clears the value of `identity`. Subsequent reads from it will return its default value.
-  mutating func clearIdentity() {self._identity = nil}
+  mutating func clearIdentity() {_uniqueStorage()._identity = nil}
 
   var contents: WirePackageContents {
-    get {_contents ?? WirePackageContents()}
-    set {_contents = newValue}
+    get {_storage._contents ?? WirePackageContents()}
+    set {_uniqueStorage()._contents = newValue}
   }
   /// Returns true if `contents` has been explicitly set.
-  var hasContents: Bool {self._contents != nil}
+  var hasContents: Bool {_storage._contents != nil}
   /// Clears the value of `contents`. Subsequent reads from it will return its default value.
-  mutating func clearContents() {self._contents = nil}
+  mutating func clearContents() {_uniqueStorage()._contents = nil}
 
-  var isFileKept: Bool = false
+  var isFileKept: Bool {
+    get {_storage._isFileKept}
+    set {_uniqueStorage()._isFileKept = newValue}
+  }
+
+  var bytes: Int64 {
+    get {_storage._bytes}
+    set {_uniqueStorage()._bytes = newValue}
+  }
 
   var backup: WireBackupFindings {
-    get {_backup ?? WireBackupFindings()}
-    set {_backup = newValue}
+    get {_storage._backup ?? WireBackupFindings()}
+    set {_uniqueStorage()._backup = newValue}
   }
   /// Returns true if `backup` has been explicitly set.
-  var hasBackup: Bool {self._backup != nil}
+  var hasBackup: Bool {_storage._backup != nil}
   /// Clears the value of `backup`. Subsequent reads from it will return its default value.
-  mutating func clearBackup() {self._backup = nil}
+  mutating func clearBackup() {_uniqueStorage()._backup = nil}
 
-  var isFrozen: Bool = false
+  var isFrozen: Bool {
+    get {_storage._isFrozen}
+    set {_uniqueStorage()._isFrozen = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _mebibytes: Int64? = nil
-  fileprivate var _identity: WireUuid? = nil
-  fileprivate var _contents: WirePackageContents? = nil
-  fileprivate var _backup: WireBackupFindings? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireStorageReported: @unchecked Sendable {
+nonisolated struct WireStorageReported: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var task: UInt64 {
-    get {_storage._task}
-    set {_uniqueStorage()._task = newValue}
-  }
+  var task: UInt64 = 0
 
-  var server: UInt64 {
-    get {_storage._server}
-    set {_uniqueStorage()._server = newValue}
-  }
+  var server: UInt64 = 0
 
-  var session: UInt64 {
-    get {_storage._session}
-    set {_uniqueStorage()._session = newValue}
-  }
+  var session: UInt64 = 0
 
-  var attempt: Int64 {
-    get {_storage._attempt}
-    set {_uniqueStorage()._attempt = newValue}
-  }
+  var attempt: Int64 = 0
 
-  var result: OneOf_Result? {
-    get {return _storage._result}
-    set {_uniqueStorage()._result = newValue}
-  }
+  var result: WireStorageReported.OneOf_Result? = nil
 
   var done: WireStorageFindings {
     get {
-      if case .done(let v)? = _storage._result {return v}
+      if case .done(let v)? = result {return v}
       return WireStorageFindings()
     }
-    set {_uniqueStorage()._result = .done(newValue)}
+    set {result = .done(newValue)}
   }
 
   var failed: WireMessage {
     get {
-      if case .failed(let v)? = _storage._result {return v}
+      if case .failed(let v)? = result {return v}
       return WireMessage()
     }
-    set {_uniqueStorage()._result = .failed(newValue)}
+    set {result = .failed(newValue)}
   }
 
   var cancelled: Bool {
     get {
-      if case .cancelled(let v)? = _storage._result {return v}
+      if case .cancelled(let v)? = result {return v}
       return false
     }
-    set {_uniqueStorage()._result = .cancelled(newValue)}
+    set {result = .cancelled(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4947,8 +4956,6 @@ nonisolated struct WireStorageReported: @unchecked Sendable {
   }
 
   init() {}
-
-  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireCommand: @unchecked Sendable {
@@ -6034,6 +6041,11 @@ nonisolated struct WireBackupTargetDefinition: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// Empty unless the address is a folder.
+  var folderPath: String = String()
+
+  var isFolderShared: Bool = false
+
   var name: String = String()
 
   var identity: String = String()
@@ -6065,64 +6077,121 @@ nonisolated struct WireBackupTargetDefinition: Sendable {
   init() {}
 }
 
-nonisolated struct WireBackupPlanDefinition: Sendable {
+nonisolated struct WireBackupPlanDefinition: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var name: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// KEY or KEY=VALUE.
-  var tags: [String] = []
+  var tags: [String] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
-  var targets: [String] = []
+  var targets: [String] {
+    get {_storage._targets}
+    set {_uniqueStorage()._targets = newValue}
+  }
 
-  var minuteOfDay: Int64 = 0
+  var minuteOfDay: Int64 {
+    get {_storage._minuteOfDay}
+    set {_uniqueStorage()._minuteOfDay = newValue}
+  }
 
-  var everyHours: Int64 = 0
+  var everyHours: Int64 {
+    get {_storage._everyHours}
+    set {_uniqueStorage()._everyHours = newValue}
+  }
 
-  var days: Int64 = 0
+  var days: Int64 {
+    get {_storage._days}
+    set {_uniqueStorage()._days = newValue}
+  }
 
-  var timeZone: String = String()
+  var timeZone: String {
+    get {_storage._timeZone}
+    set {_uniqueStorage()._timeZone = newValue}
+  }
 
-  var last: Int64 = 0
+  var last: Int64 {
+    get {_storage._last}
+    set {_uniqueStorage()._last = newValue}
+  }
 
-  var daily: Int64 = 0
+  var daily: Int64 {
+    get {_storage._daily}
+    set {_uniqueStorage()._daily = newValue}
+  }
 
-  var weekly: Int64 = 0
+  var weekly: Int64 {
+    get {_storage._weekly}
+    set {_uniqueStorage()._weekly = newValue}
+  }
 
-  var monthly: Int64 = 0
+  var monthly: Int64 {
+    get {_storage._monthly}
+    set {_uniqueStorage()._monthly = newValue}
+  }
 
-  var isOn: Bool = false
+  var isOn: Bool {
+    get {_storage._isOn}
+    set {_uniqueStorage()._isOn = newValue}
+  }
 
-  var freezes: Bool = false
+  var freezes: Bool {
+    get {_storage._freezes}
+    set {_uniqueStorage()._freezes = newValue}
+  }
 
-  var testText: String = String()
+  var testText: String {
+    get {_storage._testText}
+    set {_uniqueStorage()._testText = newValue}
+  }
 
   var testSeconds: Int64 {
-    get {_testSeconds ?? 0}
-    set {_testSeconds = newValue}
+    get {_storage._testSeconds ?? 0}
+    set {_uniqueStorage()._testSeconds = newValue}
   }
   /// Returns true if `testSeconds` has been explicitly set.
-  var hasTestSeconds: Bool {self._testSeconds != nil}
+  var hasTestSeconds: Bool {_storage._testSeconds != nil}
   /// Clears the value of `testSeconds`. Subsequent reads from it will return its default value.
-  mutating func clearTestSeconds() {self._testSeconds = nil}
+  mutating func clearTestSeconds() {_uniqueStorage()._testSeconds = nil}
 
   var alertAfterHours: Int64 {
-    get {_alertAfterHours ?? 0}
-    set {_alertAfterHours = newValue}
+    get {_storage._alertAfterHours ?? 0}
+    set {_uniqueStorage()._alertAfterHours = newValue}
   }
   /// Returns true if `alertAfterHours` has been explicitly set.
-  var hasAlertAfterHours: Bool {self._alertAfterHours != nil}
+  var hasAlertAfterHours: Bool {_storage._alertAfterHours != nil}
   /// Clears the value of `alertAfterHours`. Subsequent reads from it will return its default value.
-  mutating func clearAlertAfterHours() {self._alertAfterHours = nil}
+  mutating func clearAlertAfterHours() {_uniqueStorage()._alertAfterHours = nil}
+
+  var isForAll: Bool {
+    get {_storage._isForAll}
+    set {_uniqueStorage()._isForAll = newValue}
+  }
+
+  /// Both are sorted.
+  var machines: [WireUuid] {
+    get {_storage._machines}
+    set {_uniqueStorage()._machines = newValue}
+  }
+
+  var groups: [UInt64] {
+    get {_storage._groups}
+    set {_uniqueStorage()._groups = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _testSeconds: Int64? = nil
-  fileprivate var _alertAfterHours: Int64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireBackupRun: Sendable {
@@ -6569,44 +6638,41 @@ nonisolated struct WireBackupTargetState: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireBackupPlanState: @unchecked Sendable {
+nonisolated struct WireBackupPlanState: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var definition: WireBackupPlanDefinition {
-    get {_storage._definition ?? WireBackupPlanDefinition()}
-    set {_uniqueStorage()._definition = newValue}
+    get {_definition ?? WireBackupPlanDefinition()}
+    set {_definition = newValue}
   }
   /// Returns true if `definition` has been explicitly set.
-  var hasDefinition: Bool {_storage._definition != nil}
+  var hasDefinition: Bool {self._definition != nil}
   /// Clears the value of `definition`. Subsequent reads from it will return its default value.
-  mutating func clearDefinition() {_uniqueStorage()._definition = nil}
+  mutating func clearDefinition() {self._definition = nil}
 
   var lastSlot: Int64 {
-    get {_storage._lastSlot ?? 0}
-    set {_uniqueStorage()._lastSlot = newValue}
+    get {_lastSlot ?? 0}
+    set {_lastSlot = newValue}
   }
   /// Returns true if `lastSlot` has been explicitly set.
-  var hasLastSlot: Bool {_storage._lastSlot != nil}
+  var hasLastSlot: Bool {self._lastSlot != nil}
   /// Clears the value of `lastSlot`. Subsequent reads from it will return its default value.
-  mutating func clearLastSlot() {_uniqueStorage()._lastSlot = nil}
+  mutating func clearLastSlot() {self._lastSlot = nil}
 
-  var ranAt: Int64 {
-    get {_storage._ranAt}
-    set {_uniqueStorage()._ranAt = newValue}
-  }
+  var ranAt: Int64 = 0
 
-  var changedAt: UInt64 {
-    get {_storage._changedAt}
-    set {_uniqueStorage()._changedAt = newValue}
-  }
+  var changedAt: UInt64 = 0
+
+  var number: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _definition: WireBackupPlanDefinition? = nil
+  fileprivate var _lastSlot: Int64? = nil
 }
 
 nonisolated struct WireBackupJobState: Sendable {
@@ -9551,9 +9617,9 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     set {_uniqueStorage()._isRaw = newValue}
   }
 
-  var uploadBytes: Int64 {
-    get {_storage._uploadBytes}
-    set {_uniqueStorage()._uploadBytes = newValue}
+  var fileBytes: Int64 {
+    get {_storage._fileBytes}
+    set {_uniqueStorage()._fileBytes = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -13324,7 +13390,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0\u{2}\u{a}protection\0\u{4}t\u{2}cloud_init\0\u{1}firewall\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0\u{2}\u{a}protection\0\u{4}t\u{2}cloud_init\0\u{1}firewall\0\u{2}\u{b}tags\0\u{3}backup_plan\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -13341,6 +13407,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     var _protection: String? = nil
     var _cloudInit: WireCloudInit? = nil
     var _firewall: [String] = []
+    var _tags: [WireTag] = []
+    var _backupPlan: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -13365,6 +13433,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       _protection = source._protection
       _cloudInit = source._cloudInit
       _firewall = source._firewall
+      _tags = source._tags
+      _backupPlan = source._backupPlan
     }
   }
 
@@ -13397,6 +13467,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
         case 280: try { try decoder.decodeSingularMessageField(value: &_storage._cloudInit) }()
         case 281: try { try decoder.decodeRepeatedStringField(value: &_storage._firewall) }()
+        case 292: try { try decoder.decodeRepeatedMessageField(value: &_storage._tags) }()
+        case 293: try { try decoder.decodeSingularStringField(value: &_storage._backupPlan) }()
         default: break
         }
       }
@@ -13451,6 +13523,12 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._firewall.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._firewall, fieldNumber: 281)
       }
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tags, fieldNumber: 292)
+      }
+      if !_storage._backupPlan.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._backupPlan, fieldNumber: 293)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -13474,6 +13552,8 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._protection != rhs_storage._protection {return false}
         if _storage._cloudInit != rhs_storage._cloudInit {return false}
         if _storage._firewall != rhs_storage._firewall {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._backupPlan != rhs_storage._backupPlan {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -17487,7 +17567,7 @@ nonisolated extension WireVolumeRestore: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupSource"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0\u{3}space_mebibytes\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17500,6 +17580,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeSingularStringField(value: &self.disk) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowsHoles) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.spaceMebibytes) }()
       default: break
       }
     }
@@ -17521,6 +17602,9 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.allowsHoles != false {
       try visitor.visitSingularBoolField(value: self.allowsHoles, fieldNumber: 5)
     }
+    if self.spaceMebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.spaceMebibytes, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17530,6 +17614,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.disk != rhs.disk {return false}
     if lhs.bytes != rhs.bytes {return false}
     if lhs.allowsHoles != rhs.allowsHoles {return false}
+    if lhs.spaceMebibytes != rhs.spaceMebibytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19510,78 +19595,17 @@ nonisolated extension WirePackageContents: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0\u{3}is_file_kept\0\u{4}M\u{3}is_frozen\0\u{2}\u{a}backup\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt64Field(value: &self._mebibytes) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.digest) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._identity) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._contents) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.isFileKept) }()
-      case 210: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
-      case 220: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._mebibytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
-    } }()
-    if !self.digest.isEmpty {
-      try visitor.visitSingularBytesField(value: self.digest, fieldNumber: 2)
-    }
-    try { if let v = self._identity {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._contents {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if self.isFileKept != false {
-      try visitor.visitSingularBoolField(value: self.isFileKept, fieldNumber: 5)
-    }
-    if self.isFrozen != false {
-      try visitor.visitSingularBoolField(value: self.isFrozen, fieldNumber: 210)
-    }
-    try { if let v = self._backup {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
-    } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: WireStorageFindings, rhs: WireStorageFindings) -> Bool {
-    if lhs._mebibytes != rhs._mebibytes {return false}
-    if lhs.digest != rhs.digest {return false}
-    if lhs._identity != rhs._identity {return false}
-    if lhs._contents != rhs._contents {return false}
-    if lhs.isFileKept != rhs.isFileKept {return false}
-    if lhs._backup != rhs._backup {return false}
-    if lhs.isFrozen != rhs.isFrozen {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".StorageReported"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0\u{3}is_file_kept\0\u{2}\u{15}bytes\0\u{4}x\u{2}is_frozen\0\u{2}\u{a}backup\0")
 
   fileprivate class _StorageClass {
-    var _task: UInt64 = 0
-    var _server: UInt64 = 0
-    var _session: UInt64 = 0
-    var _attempt: Int64 = 0
-    var _result: WireStorageReported.OneOf_Result?
+    var _mebibytes: Int64? = nil
+    var _digest: Data = Data()
+    var _identity: WireUuid? = nil
+    var _contents: WirePackageContents? = nil
+    var _isFileKept: Bool = false
+    var _bytes: Int64 = 0
+    var _backup: WireBackupFindings? = nil
+    var _isFrozen: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -19592,11 +19616,14 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
     private init() {}
 
     init(copying source: _StorageClass) {
-      _task = source._task
-      _server = source._server
-      _session = source._session
-      _attempt = source._attempt
-      _result = source._result
+      _mebibytes = source._mebibytes
+      _digest = source._digest
+      _identity = source._identity
+      _contents = source._contents
+      _isFileKept = source._isFileKept
+      _bytes = source._bytes
+      _backup = source._backup
+      _isFrozen = source._isFrozen
     }
   }
 
@@ -19615,44 +19642,14 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._server) }()
-        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._session) }()
-        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._attempt) }()
-        case 5: try {
-          var v: WireStorageFindings?
-          var hadOneofValue = false
-          if let current = _storage._result {
-            hadOneofValue = true
-            if case .done(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._result = .done(v)
-          }
-        }()
-        case 6: try {
-          var v: WireMessage?
-          var hadOneofValue = false
-          if let current = _storage._result {
-            hadOneofValue = true
-            if case .failed(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._result = .failed(v)
-          }
-        }()
-        case 7: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._result != nil {try decoder.handleConflictingOneOf()}
-            _storage._result = .cancelled(v)
-          }
-        }()
+        case 1: try { try decoder.decodeSingularInt64Field(value: &_storage._mebibytes) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._digest) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._identity) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._contents) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isFileKept) }()
+        case 26: try { try decoder.decodeSingularInt64Field(value: &_storage._bytes) }()
+        case 210: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
+        case 220: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
         default: break
         }
       }
@@ -19665,51 +19662,150 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._task != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 1)
+      try { if let v = _storage._mebibytes {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._digest.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._digest, fieldNumber: 2)
       }
-      if _storage._server != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._server, fieldNumber: 2)
+      try { if let v = _storage._identity {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._contents {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._isFileKept != false {
+        try visitor.visitSingularBoolField(value: _storage._isFileKept, fieldNumber: 5)
       }
-      if _storage._session != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._session, fieldNumber: 3)
+      if _storage._bytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._bytes, fieldNumber: 26)
       }
-      if _storage._attempt != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._attempt, fieldNumber: 4)
+      if _storage._isFrozen != false {
+        try visitor.visitSingularBoolField(value: _storage._isFrozen, fieldNumber: 210)
       }
-      switch _storage._result {
-      case .done?: try {
-        guard case .done(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      try { if let v = _storage._backup {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireStorageFindings, rhs: WireStorageFindings) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._mebibytes != rhs_storage._mebibytes {return false}
+        if _storage._digest != rhs_storage._digest {return false}
+        if _storage._identity != rhs_storage._identity {return false}
+        if _storage._contents != rhs_storage._contents {return false}
+        if _storage._isFileKept != rhs_storage._isFileKept {return false}
+        if _storage._bytes != rhs_storage._bytes {return false}
+        if _storage._backup != rhs_storage._backup {return false}
+        if _storage._isFrozen != rhs_storage._isFrozen {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StorageReported"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}server\0\u{1}session\0\u{1}attempt\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.attempt) }()
+      case 5: try {
+        var v: WireStorageFindings?
+        var hadOneofValue = false
+        if let current = self.result {
+          hadOneofValue = true
+          if case .done(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.result = .done(v)
+        }
       }()
-      case .failed?: try {
-        guard case .failed(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      case 6: try {
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.result {
+          hadOneofValue = true
+          if case .failed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.result = .failed(v)
+        }
       }()
-      case .cancelled?: try {
-        guard case .cancelled(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+      case 7: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.result != nil {try decoder.handleConflictingOneOf()}
+          self.result = .cancelled(v)
+        }
       }()
-      case nil: break
+      default: break
       }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 2)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 3)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularInt64Field(value: self.attempt, fieldNumber: 4)
+    }
+    switch self.result {
+    case .done?: try {
+      guard case .done(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .failed?: try {
+      guard case .failed(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .cancelled?: try {
+      guard case .cancelled(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    }()
+    case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireStorageReported, rhs: WireStorageReported) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._task != rhs_storage._task {return false}
-        if _storage._server != rhs_storage._server {return false}
-        if _storage._session != rhs_storage._session {return false}
-        if _storage._attempt != rhs_storage._attempt {return false}
-        if _storage._result != rhs_storage._result {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.task != rhs.task {return false}
+    if lhs.server != rhs.server {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.result != rhs.result {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -21806,7 +21902,7 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0\u{4}\u{11}folder_path\0\u{3}is_folder_shared\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -21827,6 +21923,8 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.hostKeys) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.compresses) }()
       case 13: try { try decoder.decodeSingularBoolField(value: &self.isReadOnly) }()
+      case 30: try { try decoder.decodeSingularStringField(value: &self.folderPath) }()
+      case 31: try { try decoder.decodeSingularBoolField(value: &self.isFolderShared) }()
       default: break
       }
     }
@@ -21872,10 +21970,18 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
     if self.isReadOnly != false {
       try visitor.visitSingularBoolField(value: self.isReadOnly, fieldNumber: 13)
     }
+    if !self.folderPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.folderPath, fieldNumber: 30)
+    }
+    if self.isFolderShared != false {
+      try visitor.visitSingularBoolField(value: self.isFolderShared, fieldNumber: 31)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupTargetDefinition, rhs: WireBackupTargetDefinition) -> Bool {
+    if lhs.folderPath != rhs.folderPath {return false}
+    if lhs.isFolderShared != rhs.isFolderShared {return false}
     if lhs.name != rhs.name {return false}
     if lhs.identity != rhs.identity {return false}
     if lhs.lockDays != rhs.lockDays {return false}
@@ -21896,108 +22002,195 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupPlanDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tags\0\u{1}targets\0\u{3}minute_of_day\0\u{3}every_hours\0\u{1}days\0\u{3}time_zone\0\u{1}last\0\u{1}daily\0\u{1}weekly\0\u{1}monthly\0\u{3}is_on\0\u{1}freezes\0\u{3}test_text\0\u{3}test_seconds\0\u{3}alert_after_hours\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tags\0\u{1}targets\0\u{3}minute_of_day\0\u{3}every_hours\0\u{1}days\0\u{3}time_zone\0\u{1}last\0\u{1}daily\0\u{1}weekly\0\u{1}monthly\0\u{3}is_on\0\u{1}freezes\0\u{3}test_text\0\u{3}test_seconds\0\u{3}alert_after_hours\0\u{4}\u{b}is_for_all\0\u{1}machines\0\u{1}groups\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _tags: [String] = []
+    var _targets: [String] = []
+    var _minuteOfDay: Int64 = 0
+    var _everyHours: Int64 = 0
+    var _days: Int64 = 0
+    var _timeZone: String = String()
+    var _last: Int64 = 0
+    var _daily: Int64 = 0
+    var _weekly: Int64 = 0
+    var _monthly: Int64 = 0
+    var _isOn: Bool = false
+    var _freezes: Bool = false
+    var _testText: String = String()
+    var _testSeconds: Int64? = nil
+    var _alertAfterHours: Int64? = nil
+    var _isForAll: Bool = false
+    var _machines: [WireUuid] = []
+    var _groups: [UInt64] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _tags = source._tags
+      _targets = source._targets
+      _minuteOfDay = source._minuteOfDay
+      _everyHours = source._everyHours
+      _days = source._days
+      _timeZone = source._timeZone
+      _last = source._last
+      _daily = source._daily
+      _weekly = source._weekly
+      _monthly = source._monthly
+      _isOn = source._isOn
+      _freezes = source._freezes
+      _testText = source._testText
+      _testSeconds = source._testSeconds
+      _alertAfterHours = source._alertAfterHours
+      _isForAll = source._isForAll
+      _machines = source._machines
+      _groups = source._groups
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.tags) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.targets) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.minuteOfDay) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self.everyHours) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.days) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.timeZone) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self.last) }()
-      case 9: try { try decoder.decodeSingularInt64Field(value: &self.daily) }()
-      case 10: try { try decoder.decodeSingularInt64Field(value: &self.weekly) }()
-      case 11: try { try decoder.decodeSingularInt64Field(value: &self.monthly) }()
-      case 12: try { try decoder.decodeSingularBoolField(value: &self.isOn) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.freezes) }()
-      case 14: try { try decoder.decodeSingularStringField(value: &self.testText) }()
-      case 15: try { try decoder.decodeSingularInt64Field(value: &self._testSeconds) }()
-      case 16: try { try decoder.decodeSingularInt64Field(value: &self._alertAfterHours) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeRepeatedStringField(value: &_storage._tags) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._targets) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._minuteOfDay) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._everyHours) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._days) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._timeZone) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._last) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._daily) }()
+        case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._weekly) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._monthly) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._isOn) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._freezes) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._testText) }()
+        case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._testSeconds) }()
+        case 16: try { try decoder.decodeSingularInt64Field(value: &_storage._alertAfterHours) }()
+        case 27: try { try decoder.decodeSingularBoolField(value: &_storage._isForAll) }()
+        case 28: try { try decoder.decodeRepeatedMessageField(value: &_storage._machines) }()
+        case 29: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._groups) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._tags, fieldNumber: 2)
+      }
+      if !_storage._targets.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._targets, fieldNumber: 3)
+      }
+      if _storage._minuteOfDay != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._minuteOfDay, fieldNumber: 4)
+      }
+      if _storage._everyHours != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._everyHours, fieldNumber: 5)
+      }
+      if _storage._days != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._days, fieldNumber: 6)
+      }
+      if !_storage._timeZone.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._timeZone, fieldNumber: 7)
+      }
+      if _storage._last != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._last, fieldNumber: 8)
+      }
+      if _storage._daily != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._daily, fieldNumber: 9)
+      }
+      if _storage._weekly != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._weekly, fieldNumber: 10)
+      }
+      if _storage._monthly != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._monthly, fieldNumber: 11)
+      }
+      if _storage._isOn != false {
+        try visitor.visitSingularBoolField(value: _storage._isOn, fieldNumber: 12)
+      }
+      if _storage._freezes != false {
+        try visitor.visitSingularBoolField(value: _storage._freezes, fieldNumber: 13)
+      }
+      if !_storage._testText.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._testText, fieldNumber: 14)
+      }
+      try { if let v = _storage._testSeconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._alertAfterHours {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 16)
+      } }()
+      if _storage._isForAll != false {
+        try visitor.visitSingularBoolField(value: _storage._isForAll, fieldNumber: 27)
+      }
+      if !_storage._machines.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._machines, fieldNumber: 28)
+      }
+      if !_storage._groups.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._groups, fieldNumber: 29)
+      }
     }
-    if !self.tags.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.tags, fieldNumber: 2)
-    }
-    if !self.targets.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.targets, fieldNumber: 3)
-    }
-    if self.minuteOfDay != 0 {
-      try visitor.visitSingularInt64Field(value: self.minuteOfDay, fieldNumber: 4)
-    }
-    if self.everyHours != 0 {
-      try visitor.visitSingularInt64Field(value: self.everyHours, fieldNumber: 5)
-    }
-    if self.days != 0 {
-      try visitor.visitSingularInt64Field(value: self.days, fieldNumber: 6)
-    }
-    if !self.timeZone.isEmpty {
-      try visitor.visitSingularStringField(value: self.timeZone, fieldNumber: 7)
-    }
-    if self.last != 0 {
-      try visitor.visitSingularInt64Field(value: self.last, fieldNumber: 8)
-    }
-    if self.daily != 0 {
-      try visitor.visitSingularInt64Field(value: self.daily, fieldNumber: 9)
-    }
-    if self.weekly != 0 {
-      try visitor.visitSingularInt64Field(value: self.weekly, fieldNumber: 10)
-    }
-    if self.monthly != 0 {
-      try visitor.visitSingularInt64Field(value: self.monthly, fieldNumber: 11)
-    }
-    if self.isOn != false {
-      try visitor.visitSingularBoolField(value: self.isOn, fieldNumber: 12)
-    }
-    if self.freezes != false {
-      try visitor.visitSingularBoolField(value: self.freezes, fieldNumber: 13)
-    }
-    if !self.testText.isEmpty {
-      try visitor.visitSingularStringField(value: self.testText, fieldNumber: 14)
-    }
-    try { if let v = self._testSeconds {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 15)
-    } }()
-    try { if let v = self._alertAfterHours {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 16)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupPlanDefinition, rhs: WireBackupPlanDefinition) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs.targets != rhs.targets {return false}
-    if lhs.minuteOfDay != rhs.minuteOfDay {return false}
-    if lhs.everyHours != rhs.everyHours {return false}
-    if lhs.days != rhs.days {return false}
-    if lhs.timeZone != rhs.timeZone {return false}
-    if lhs.last != rhs.last {return false}
-    if lhs.daily != rhs.daily {return false}
-    if lhs.weekly != rhs.weekly {return false}
-    if lhs.monthly != rhs.monthly {return false}
-    if lhs.isOn != rhs.isOn {return false}
-    if lhs.freezes != rhs.freezes {return false}
-    if lhs.testText != rhs.testText {return false}
-    if lhs._testSeconds != rhs._testSeconds {return false}
-    if lhs._alertAfterHours != rhs._alertAfterHours {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._targets != rhs_storage._targets {return false}
+        if _storage._minuteOfDay != rhs_storage._minuteOfDay {return false}
+        if _storage._everyHours != rhs_storage._everyHours {return false}
+        if _storage._days != rhs_storage._days {return false}
+        if _storage._timeZone != rhs_storage._timeZone {return false}
+        if _storage._last != rhs_storage._last {return false}
+        if _storage._daily != rhs_storage._daily {return false}
+        if _storage._weekly != rhs_storage._weekly {return false}
+        if _storage._monthly != rhs_storage._monthly {return false}
+        if _storage._isOn != rhs_storage._isOn {return false}
+        if _storage._freezes != rhs_storage._freezes {return false}
+        if _storage._testText != rhs_storage._testText {return false}
+        if _storage._testSeconds != rhs_storage._testSeconds {return false}
+        if _storage._alertAfterHours != rhs_storage._alertAfterHours {return false}
+        if _storage._isForAll != rhs_storage._isForAll {return false}
+        if _storage._machines != rhs_storage._machines {return false}
+        if _storage._groups != rhs_storage._groups {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -22832,90 +23025,53 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupPlanState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{3}last_slot\0\u{3}ran_at\0\u{3}changed_at\0")
-
-  fileprivate class _StorageClass {
-    var _definition: WireBackupPlanDefinition? = nil
-    var _lastSlot: Int64? = nil
-    var _ranAt: Int64 = 0
-    var _changedAt: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _definition = source._definition
-      _lastSlot = source._lastSlot
-      _ranAt = source._ranAt
-      _changedAt = source._changedAt
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{3}last_slot\0\u{3}ran_at\0\u{3}changed_at\0\u{2}\u{b}number\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._definition) }()
-        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._lastSlot) }()
-        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._ranAt) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._definition) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._lastSlot) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.ranAt) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      case 15: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._definition {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._lastSlot {
-        try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
-      } }()
-      if _storage._ranAt != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._ranAt, fieldNumber: 3)
-      }
-      if _storage._changedAt != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 4)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._definition {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._lastSlot {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    if self.ranAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.ranAt, fieldNumber: 3)
+    }
+    if self.changedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 4)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 15)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupPlanState, rhs: WireBackupPlanState) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._definition != rhs_storage._definition {return false}
-        if _storage._lastSlot != rhs_storage._lastSlot {return false}
-        if _storage._ranAt != rhs_storage._ranAt {return false}
-        if _storage._changedAt != rhs_storage._changedAt {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._definition != rhs._definition {return false}
+    if lhs._lastSlot != rhs._lastSlot {return false}
+    if lhs.ranAt != rhs.ranAt {return false}
+    if lhs.changedAt != rhs.changedAt {return false}
+    if lhs.number != rhs.number {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -27564,7 +27720,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}upload_bytes\0\u{2}^\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{2}^\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -27586,7 +27742,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _export: WireExportMark? = nil
     var _wasReady: Bool = false
     var _isRaw: Bool = false
-    var _uploadBytes: Int64 = 0
+    var _fileBytes: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -27616,7 +27772,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _export = source._export
       _wasReady = source._wasReady
       _isRaw = source._isRaw
-      _uploadBytes = source._uploadBytes
+      _fileBytes = source._fileBytes
     }
   }
 
@@ -27697,7 +27853,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 20: try { try decoder.decodeSingularUInt64Field(value: &_storage._madeWith) }()
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._wasReady) }()
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
-        case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._uploadBytes) }()
+        case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._fileBytes) }()
         case 245: try {
           var v: UInt64?
           try decoder.decodeSingularUInt64Field(value: &v)
@@ -27793,8 +27949,8 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._isRaw != false {
         try visitor.visitSingularBoolField(value: _storage._isRaw, fieldNumber: 22)
       }
-      if _storage._uploadBytes != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._uploadBytes, fieldNumber: 23)
+      if _storage._fileBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._fileBytes, fieldNumber: 23)
       }
       try { if case .moving(let v)? = _storage._state {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 245)
@@ -27830,7 +27986,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._export != rhs_storage._export {return false}
         if _storage._wasReady != rhs_storage._wasReady {return false}
         if _storage._isRaw != rhs_storage._isRaw {return false}
-        if _storage._uploadBytes != rhs_storage._uploadBytes {return false}
+        if _storage._fileBytes != rhs_storage._fileBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}
