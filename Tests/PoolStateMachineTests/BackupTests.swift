@@ -379,4 +379,18 @@ import Testing
         #expect(PoolView(pool.scene.state, seenBy: .everything).backupTargets.map(\.access.key) == [""])
         #expect(!String(reflecting: pool.table).contains("very-secret"))
     }
+
+    @Test("a target with a limit for its bandwidth takes one backup at a time")
+    func limitsBandwidth() throws {
+        var pool = try Pool()
+        var target = try pool.table.target(pool.name).definition
+        target.access.bandwidth = -1
+        expectRefused(pool.scene.apply(.backup(.putTarget(target, isNew: false))), .invalidValue)
+        target.access.bandwidth = 200
+        pool.scene.apply(.backup(.putTarget(target, isNew: false)))
+
+        for name in ["a", "b"] { _ = try pool.backUp(try pool.scene.createMachine(name)) }
+
+        #expect(pool.table.jobs.map(\.attempt) == [1, 0])
+    }
 }

@@ -18,6 +18,7 @@ struct BackupRoundTripTests {
         access.region = "c"
         access.authority = "d"
         access.compresses = false
+        access.bandwidth = 200
         var plan = BackupPlanDefinition(
             name: name, tags: [], schedule: BackupSchedule(minuteOfDay: 1, everyHours: 2, days: 127, timeZone: "Europe/Berlin"),
             targets: [name], retention: BackupRetention(last: 1, daily: 2, weekly: 3, monthly: 4))

@@ -84,6 +84,7 @@ extension WireBackupTargetDefinition {
         privateKey = access.privateKey
         hostKeys = access.hostKeys
         compresses = access.compresses
+        bandwidth = Int64(access.bandwidth)
         isReadOnly = definition.isReadOnly
     }
 
@@ -96,6 +97,7 @@ extension WireBackupTargetDefinition {
         access.privateKey = privateKey
         access.hostKeys = hostKeys
         access.compresses = compresses
+        access.bandwidth = Int(bandwidth)
         var definition = BackupTargetDefinition(
             name: try WireField.backupName(name), access: access, identity: identity, lockDays: Int(lockDays))
         definition.isReadOnly = isReadOnly

@@ -41,6 +41,7 @@ package enum BackupLimits {
     /// The backups outside plans that a user may keep of one machine.
     package static let manualBackups = 10
     package static let keptCounts = 0...1_000
+    package static let bandwidths = 0...100_000
     package static let keyBytes = 8...1_024
     /// All credentials of a target together.
     package static let credentialBytes = 64 * 1_024
@@ -64,6 +65,8 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible, Custom
     /// For SFTP: the accepted keys of the server, as `hostKeys(of:)` returns them. No other key is accepted.
     package var hostKeys: [String] = []
     package var compresses = true
+    /// The limit for backups and checks in Mbit/s, within `BackupLimits.bandwidths`. 0 for none.
+    package var bandwidth = 0
 
     package init(address: String, key: String) {
         self.address = address
@@ -132,6 +135,8 @@ package struct BackupTarget: Hashable, Sendable {
 
     package var name: BackupName { definition.name }
     package var access: BackupAccess { definition.access }
+    /// The backups that run at once. Each restic knows only its own traffic, so a target with a limit takes one.
+    package var mostJobs: Int { access.bandwidth > 0 ? 1 : BackupLimits.jobsOfTarget }
 
     /// The time between two checks. A check extends the object locks, so it must come well before their end.
     package var checkInterval: Duration {
@@ -155,6 +160,7 @@ extension BackupAccess {
     /// The reason why the pool refuses this access. It repeats no value, because a secret may have been typed in the wrong place.
     package var fault: Message? {
         guard let place = BackupAddress(address) else { return .backupAddressInvalid }
+        guard BackupLimits.bandwidths.contains(bandwidth) else { return .backupBandwidthInvalid(limit: BackupLimits.bandwidths.upperBound) }
         // restic strips white space from a key that it reads.
         guard BackupLimits.keyBytes.contains(key.utf8.count), key.utf8.allSatisfy({ (0x20...0x7E).contains($0) }), key.first != " ",
             key.last != " "

@@ -43,6 +43,7 @@ const accessIn = (form) => ({
   ...Object.fromEntries(CREDENTIALS.map((name) => [name, form.get(name) || undefined])),
   hostKeys: form.get("hostKeys")?.trim() ? form.get("hostKeys").trim().split(/\s*\n\s*/) : undefined,
   compress: form.has("compress"),
+  bandwidthMbps: Number(form.get("bandwidth")),
   readOnly: form.get("use") === "read",
   takeOver: form.get("use") === "take",
 });
@@ -62,6 +63,11 @@ const Ownership = ({ readOnly }) => html`
       </label>
     `)}
   </fieldset>
+`;
+
+/** @param {{ value?: number }} props */
+const Bandwidth = ({ value }) => html`
+  <${Field} label="Bandwidth in Mbit/s" name="bandwidth" type="number" min="0" value=${value ?? ""} help="Optional. It limits backups and checks, but no restore." />
 `;
 
 /** @param {{ checked: boolean }} props */
@@ -115,6 +121,7 @@ function AddDialog({ onClose }) {
       <${Field} label="Address" value=${address} onInput=${(event) => setAddress(event.target.value)} required help=${ADDRESSES} />
       <${Credentials} address=${address.trim()} isNew />
       <${Compression} checked />
+      <${Bandwidth} />
       <fieldset class="choices">
         <legend class="hidden">Content</legend>
         ${ways.map(([title, help], index) => html`
@@ -142,6 +149,7 @@ function ChangeDialog({ target, onClose }) {
         ...accessIn(form),
         address: ifChanged(address.trim(), target.address),
         compress: ifChanged(form.has("compress"), target.compress),
+        bandwidthMbps: ifChanged(Number(form.get("bandwidth")), target.bandwidthMbps ?? 0),
         key: form.get("key").trim() || undefined,
       },
     });
@@ -151,6 +159,7 @@ function ChangeDialog({ target, onClose }) {
       <${Credentials} address=${address.trim()} isNew=${false} />
       <${Field} label="Another key" name="key" type="password" autocomplete="new-password" help="Optional. It must open the backups." />
       <${Compression} checked=${target.compress} />
+      <${Bandwidth} value=${target.bandwidthMbps} />
       <${Ownership} readOnly=${target.readOnly} />
     <//>
   `;

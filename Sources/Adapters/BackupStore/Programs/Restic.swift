@@ -18,6 +18,8 @@ struct Restic {
     let files: any TargetFiles
     private var options: [String]
     private let variables: [String]
+    /// The options that limit the bandwidth. Somebody waits for a restore, so it does not get them.
+    private let limits: [String]
 
     init(_ target: BackupAccess, _ call: StoreCall) throws(BackupError) {
         guard let address = BackupAddress(target.address) else { throw BackupError(.invalid, "the address has a wrong form") }
@@ -58,6 +60,8 @@ struct Restic {
             options += ["--cache-dir", cache, "--cleanup-cache"]
         }
         folder = if case .folder = address { address.text } else { nil }
+        let kibibytes = String(Int(Int32(clamping: target.bandwidth)) * 125_000 / 1_024)
+        limits = target.bandwidth > 0 ? ["--limit-upload", kibibytes, "--limit-download", kibibytes] : []
         self.call = call
         self.bucket = bucket
         self.options = options
@@ -73,11 +77,13 @@ struct Restic {
 
     /// - Parameter launcher: the words of a program that ends by running restic.
     func program(_ arguments: [String], launcher: [String] = []) -> WatchedProgram {
+        let isBackground = ["backup", "prune", "check"].contains(arguments[0])
+        let options = isBackground ? self.options + limits : self.options
         var program = WatchedProgram(launcher + [call.settings.restic] + options + arguments, call)
         program.variables = variables
         program.judge = { Faults.lasting(in: $0) }
         if !["cat", "snapshots", "unlock"].contains(arguments[0]) { program.stallLimit = call.settings.stallLimit }
-        if ["backup", "prune", "check"].contains(arguments[0]) { program.niceness = 5 }
+        if isBackground { program.niceness = 5 }
         if !arguments.contains("--no-lock") { program.grace = .seconds(3) }
         return program
     }

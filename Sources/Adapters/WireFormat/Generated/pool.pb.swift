@@ -6072,6 +6072,9 @@ nonisolated struct WireBackupTargetDefinition: Sendable {
 
   var isReadOnly: Bool = false
 
+  /// Mbit/s.
+  var bandwidth: Int64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -21902,7 +21905,7 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0\u{4}\u{11}folder_path\0\u{3}is_folder_shared\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0\u{1}bandwidth\0\u{4}\u{10}folder_path\0\u{3}is_folder_shared\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -21923,6 +21926,7 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.hostKeys) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.compresses) }()
       case 13: try { try decoder.decodeSingularBoolField(value: &self.isReadOnly) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self.bandwidth) }()
       case 30: try { try decoder.decodeSingularStringField(value: &self.folderPath) }()
       case 31: try { try decoder.decodeSingularBoolField(value: &self.isFolderShared) }()
       default: break
@@ -21970,6 +21974,9 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
     if self.isReadOnly != false {
       try visitor.visitSingularBoolField(value: self.isReadOnly, fieldNumber: 13)
     }
+    if self.bandwidth != 0 {
+      try visitor.visitSingularInt64Field(value: self.bandwidth, fieldNumber: 14)
+    }
     if !self.folderPath.isEmpty {
       try visitor.visitSingularStringField(value: self.folderPath, fieldNumber: 30)
     }
@@ -21995,6 +22002,7 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
     if lhs.hostKeys != rhs.hostKeys {return false}
     if lhs.compresses != rhs.compresses {return false}
     if lhs.isReadOnly != rhs.isReadOnly {return false}
+    if lhs.bandwidth != rhs.bandwidth {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

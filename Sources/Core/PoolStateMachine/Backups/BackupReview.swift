@@ -28,7 +28,7 @@ struct BackupReview {
             return .waits(.backupWaitsForCheck)
         }
         if work.isExclusive, let task = state.restoringTask(from: target) { return .waits(.backupWaitsForTask(task: task)) }
-        guard others.count < BackupLimits.jobsOfTarget else { return .waits(.backupWaitsForPlace) }
+        guard others.count < state.backups.targets[target]?.mostJobs ?? 1 else { return .waits(.backupWaitsForPlace) }
         var (able, first) = (state.activeServers.filter { !$0.isWitness }, state.backups.targets[target]?.home)
         if let id = work.machine {
             guard let machine = state.machines[id] else { return .impossible(.machineIsGone) }

@@ -1,3 +1,5 @@
+import PoolModel
+
 package struct BackupFaultDocument: APIObject {
     package var code: String
     package var cause: String
@@ -22,6 +24,7 @@ package struct BackupTargetDocument: PageElement {
     package var address: String
     package var identity: String
     package var compress: Bool
+    package var bandwidthMbps: Int?
     package var readOnly = false
     package var hostKeys: [String]
     package var objectLockDays: Int?
@@ -39,6 +42,7 @@ package struct BackupTargetDocument: PageElement {
             Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
             Field("identity", .digest, "The identity of restic's repository."),
             Field("compress", "Whether new backups are compressed."),
+            Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. Absent without one."),
             Field("readOnly", "Whether the pool only lists and restores. That is also so after another pool has taken the target over."),
             Field("hostKeys", "The accepted keys of an SFTP server."),
             Field("objectLockDays", "The default retention of a bucket with object lock. Absent for other targets."),
@@ -74,6 +78,7 @@ package struct AddBackupTargetRequest: APIObject {
     package var privateKey: String?
     package var hostKeys: [String]?
     package var compress: Bool?
+    package var bandwidthMbps: Int?
 
     package static let schema = SchemaNotes(
         "AddBackupTarget", "A backup target for the pool.",
@@ -91,6 +96,7 @@ package struct AddBackupTargetRequest: APIObject {
             Field("privateKey", "For SFTP: a private key of OpenSSH without a passphrase."),
             Field("hostKeys", "For SFTP: the accepted keys of the server, like `ssh-ed25519 AAAA…`. Default: those that it shows first."),
             Field("compress", "Whether new backups are compressed. That takes most of the CPU time of a backup. Default: true."),
+            Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. 0 means no limit."),
         ])
 
     package init(name: String, address: String, key: String) {
@@ -112,6 +118,7 @@ package struct ChangeBackupTargetRequest: APIObject {
     package var privateKey: String?
     package var hostKeys: [String]?
     package var compress: Bool?
+    package var bandwidthMbps: Int?
 
     package static let schema = SchemaNotes(
         "ChangeBackupTarget", "Another way to the same backups. An absent value stays, and an empty one is removed.",
@@ -127,6 +134,7 @@ package struct ChangeBackupTargetRequest: APIObject {
             Field("privateKey", "For SFTP: a private key of OpenSSH without a passphrase."),
             Field("hostKeys", "For SFTP: the accepted keys of the server, like `ssh-ed25519 AAAA…`. Default: those that it shows first."),
             Field("compress", "Whether new backups are compressed. That takes most of the CPU time of a backup. Default: true."),
+            Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. 0 means no limit."),
         ])
 
     package init() {}

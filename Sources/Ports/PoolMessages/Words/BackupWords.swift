@@ -36,6 +36,9 @@ enum BackupWords {
         => {user?{suspended?Resume and stop that machine first[: `ovm vm resume {user}`, then `ovm vm stop {user}`].|Stop that machine \
         first[: `ovm vm stop {user}`].{@vm-stop {user}}}|Ask an administrator.}
         """,
+        .backupBandwidthInvalid: """
+        The limit for the bandwidth is not valid. => Choose 1 to {limit} Mbit/s, or 0 for no limit.
+        """,
         .backupDiskUnsupported: """
         The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
         a disk of the pool[ with `ovm disk import`].

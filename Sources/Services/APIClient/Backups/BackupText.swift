@@ -68,16 +68,17 @@ package enum BackupText {
     package static func listing(of targets: [BackupTargetDocument]) -> Listing {
         var table = TextTable([
             .init("NAME"), .init("STATUS", isStatus: true), .init("ADDRESS"), .init("PLANS"), .init("OBJECT LOCK"), .init("CHECKED"),
-            .init("COMPRESSION", isWide: true), .init("TASKS", isWide: true),
+            .init("COMPRESSION", isWide: true), .init("TASKS", isWide: true), .init("BANDWIDTH", isWide: true),
         ])
         for target in targets {
             let lock: String = target.objectLockDays.map { QuantityText.count($0, "day") } ?? ""
             let checked: String = target.checkedAt.map(QuantityText.time) ?? "never"
             let tasks: String = target.tasks.map(\.description).joined(separator: ",")
+            let bandwidth: String = target.bandwidthMbps.map { "\($0) Mbit/s" } ?? ""
             let status: String = target.fault != nil ? "failed" : target.readOnly ? "read-only" : "ready"
             table.add([
                 target.name, status, target.address, target.plans.joined(separator: ","), lock, checked, target.compress ? "on" : "off",
-                tasks,
+                tasks, bandwidth,
             ])
         }
         let warnings: [String] = targets.flatMap { target in (target.warnings ?? []).map { "\(target.name): \($0.whole)" } }

@@ -40,6 +40,7 @@ struct BackupTargetHandlers: Handlers {
         change.privateKey = wanted.privateKey
         change.hostKeys = wanted.hostKeys
         change.compress = wanted.compress
+        change.bandwidthMbps = wanted.bandwidthMbps
         let access = try BackupAccess(address: wanted.address, key: wanted.key).changed(by: change)
         // A refused request must not leave a new repository behind. A repeated one finds its own target, and gets its first answer.
         if targets.contains(where: { $0.name == name }) {
@@ -211,6 +212,7 @@ extension BackupAccess {
         next.address = change.address ?? address
         next.key = change.key ?? key
         next.compresses = change.compress ?? compresses
+        next.bandwidth = change.bandwidthMbps ?? bandwidth
         next.accessKeyID = change.accessKeyID ?? next.accessKeyID
         next.secretAccessKey = change.secretAccessKey ?? next.secretAccessKey
         next.region = change.region ?? next.region
@@ -231,6 +233,7 @@ extension BackupTargetDocument {
             hostKeys: target.access.hostKeys, plans: state.backupPlans.filter { $0.definition.targets.contains(name) }.map(\.name.text),
             tasks: state.backupTasks(at: name).map(\.number))
         readOnly = target.writeObstacle != nil
+        bandwidthMbps = target.access.bandwidth > 0 ? target.access.bandwidth : nil
         let risks = definition.warnings(beside: state.repositories)
         warnings = risks.isEmpty ? nil : risks.map { BackupFaultDocument($0, true) }
         objectLockDays = definition.lockDays > 0 ? definition.lockDays : nil

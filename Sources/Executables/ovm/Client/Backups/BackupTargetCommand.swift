@@ -37,6 +37,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
         var hostKey: [String] = []
         @Option(help: "Whether new backups are compressed. That takes most of their CPU time. A new target has it on.")
         var compression: Switch?
+        @Option(help: ArgumentHelp("The limit for backups and checks in Mbit/s, or 0 for none. Restores have no limit.", valueName: "mbit"))
+        var bandwidth: Int?
         @Flag(help: "Only list and restore. Another pool can own the target.")
         var readOnly = false
         @Flag(help: "Become the owner of the target. The backups of its former owner then stop.")
@@ -46,6 +48,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             var request = ChangeBackupTargetRequest()
             request.accessKeyID = accessKey
             request.region = region
+            request.bandwidthMbps = bandwidth
             request.readOnly = readOnly ? true : nil
             request.takeOver = takeOver ? true : nil
             request.hostKeys = hostKey.isEmpty ? nil : hostKey
@@ -106,6 +109,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.accessKeyID = given.accessKeyID
             request.secretAccessKey = given.secretAccessKey
             request.region = given.region
+            request.bandwidthMbps = given.bandwidthMbps
             request.readOnly = given.readOnly
             request.takeOver = given.takeOver
             request.caCertificate = given.caCertificate
