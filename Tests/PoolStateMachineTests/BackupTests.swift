@@ -393,4 +393,25 @@ import Testing
 
         #expect(pool.table.jobs.map(\.attempt) == [1, 0])
     }
+
+    @Test("a run sends one message when its last backup has ended, or when the next run replaces it", arguments: [0, 1])
+    func reportsRun(missing: Int) throws {
+        var pool = try Pool()
+        _ = try pool.scene.createMachine("web")
+        var plan = try pool.table.plan(pool.name).definition
+        plan.notifies = true
+        pool.scene.apply(.backup(.putPlan(plan, isNew: false)))
+        pool.scene.apply(.alerts(.configure(AlertSettingsChange(webhook: "http://chat"))))
+        pool.scene.apply(.backup(.runPlan(pool.name, minute: 5)))
+        pool.beginDue()
+
+        for job in pool.table.jobs.dropFirst(missing) { pool.end(job.id) }
+        #expect(pool.scene.state.alerts.all.count == 1 - missing)
+        pool.scene.apply(.backup(.runPlan(pool.name, minute: 6)))
+
+        let expected = Message.backupRunEnded(plan: pool.name, count: 2, missing: missing)
+        #expect(pool.scene.state.alerts.unsent(by: .webhook).map(\.cause.message) == [expected])
+        pool.scene.apply(.alerts(.delivered(.webhook, through: 9, failure: nil)), by: .server(PoolScene.one))
+        #expect(pool.scene.state.alerts.all.isEmpty && pool.scene.state.inconsistency == nil)
+    }
 }

@@ -23,6 +23,7 @@ struct BackupRoundTripTests {
             name: name, tags: [], schedule: BackupSchedule(minuteOfDay: 1, everyHours: 2, days: 127, timeZone: "Europe/Berlin"),
             targets: [name], retention: BackupRetention(last: 1, daily: 2, weekly: 3, monthly: 4))
         plan.freezes = true
+        plan.notifies = true
         plan.restoreTest = BackupTestSettings(consoleText: "x")
         plan.alertAfterHours = 9
         var tagged = plan

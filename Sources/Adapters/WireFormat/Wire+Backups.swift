@@ -126,6 +126,7 @@ extension WireBackupPlanDefinition {
         timeZone = schedule.timeZone
         isOn = plan.isOn
         freezes = plan.freezes
+        notifies = plan.notifies
         if let test = plan.restoreTest { (testText, testSeconds) = (test.consoleText, Int64(test.timeoutSeconds)) }
         if let hours = plan.alertAfterHours { alertAfterHours = Int64(hours) }
     }
@@ -144,6 +145,7 @@ extension WireBackupPlanDefinition {
         plan.groups = Set(groups.map { GroupID($0) })
         plan.isOn = isOn
         plan.freezes = freezes
+        plan.notifies = notifies
         plan.alertAfterHours = hasAlertAfterHours ? Int(alertAfterHours) : nil
         if hasTestSeconds { plan.restoreTest = BackupTestSettings(consoleText: testText, timeoutSeconds: Int(testSeconds)) }
         return plan
@@ -246,6 +248,10 @@ extension WireBackupState {
                 $0.changedAt = plan.changedAt.number
                 $0.number = plan.number.number
                 if let slot = plan.lastSlot { $0.lastSlot = slot }
+                guard let tally = plan.tally else { return }
+                $0.tally.wanted = UInt32(clamping: tally.wanted)
+                $0.tally.good = UInt32(clamping: tally.good)
+                $0.tally.waiting = UInt32(clamping: tally.waiting)
             }
         }
         jobs = table.jobs.map { job in
@@ -292,9 +298,13 @@ extension WireBackupState {
         let plans = try plans.converted { (wire) throws(WireError) in
             let definition = try wire.definition.model()
             guard definition.fault == nil else { throw .outOfRange("backup_plan") }
-            return BackupPlan(
+            var plan = BackupPlan(
                 definition, lastSlot: wire.hasLastSlot ? wire.lastSlot : nil, ranAt: PoolTime(milliseconds: wire.ranAt),
                 number: LogIndex(wire.number), changedAt: LogIndex(wire.changedAt))
+            if wire.hasTally { plan.tally = BackupTally(wanted: Int(wire.tally.wanted)) }
+            plan.tally?.good = Int(wire.tally.good)
+            plan.tally?.waiting = Int(wire.tally.waiting)
+            return plan
         }
         let jobs = try jobs.converted { (wire) throws(WireError) in
             var job = BackupJob(id: TaskID(wire.task), target: try WireField.backupName(wire.target), work: try wire.work.model())

@@ -41,6 +41,7 @@ package struct Alert: Hashable, Sendable {
     /// The limit for each list of one report.
     package static let mostInReport = 32
     package static let subjectBytes = 1...64
+    package static let noticeSubject = "notice"
 
     /// Never used again.
     package let id: UInt64
@@ -61,6 +62,8 @@ package struct Alert: Hashable, Sendable {
     }
 
     package var isOpen: Bool { endedAt == nil }
+    /// Whether it is only a message that takes the ways of alerts. No list shows it, and the pool keeps it only until it is sent.
+    package var isNotice: Bool { !isOpen && cause.subject == Self.noticeSubject }
 }
 
 /// The commands about alerts.

@@ -139,6 +139,8 @@ package struct BackupPlanDefinition: Hashable, Sendable {
     package var isOn = true
     /// Whether `qemu-ga` is asked to freeze the guest's file systems.
     package var freezes = false
+    /// Whether the pool sends a message after each run.
+    package var notifies = false
     /// Nil if the plan does not test its backups.
     package var restoreTest: BackupTestSettings?
     /// The age of the last good backup at which the alert opens. Nil follows the schedule.
@@ -188,6 +190,19 @@ package struct BackupPlanDefinition: Hashable, Sendable {
     }
 }
 
+/// Counts the backups of one run of a plan, with those of the pool's description. The rest of `wanted` has failed, or was cancelled.
+package struct BackupTally: Hashable, Sendable {
+    package var wanted: Int
+    package var good = 0
+    /// The backups that are still due.
+    package var waiting: Int
+
+    package init(wanted: Int) {
+        self.wanted = wanted
+        waiting = wanted
+    }
+}
+
 /// A plan of backups, with the facts about its runs.
 package struct BackupPlan: Hashable, Sendable {
     package var definition: BackupPlanDefinition
@@ -199,6 +214,8 @@ package struct BackupPlan: Hashable, Sendable {
     package let number: LogIndex
     /// The index of the last change of the definition.
     package var changedAt: LogIndex
+    /// The run whose message is still to be sent.
+    package var tally: BackupTally?
 
     package init(_ definition: BackupPlanDefinition, lastSlot: Int64? = nil, ranAt: PoolTime, number: LogIndex, changedAt: LogIndex) {
         self.definition = definition

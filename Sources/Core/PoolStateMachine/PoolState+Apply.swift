@@ -38,6 +38,7 @@ extension PoolState {
             keeper?.follow(&self)
             RestoreSteps.follow(&self)
             BackupCommands.follow(entry.command, &self)
+            RunReports.follow(&self)
             DiskMover.followMigrations(&self)
             NextStartKeeper.follow(&self)
             return .done(result)

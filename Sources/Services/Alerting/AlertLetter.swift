@@ -26,12 +26,14 @@ struct AlertLetter: Sendable {
 
     // MARK: Words
 
-    private static func status(of alert: Alert) -> String { alert.isOpen ? alert.cause.severity.rawValue.uppercased() : "OVER" }
+    private static func status(of alert: Alert) -> String {
+        alert.isOpen ? alert.cause.severity.rawValue.uppercased() : alert.isNotice ? "NOTICE" : "OVER"
+    }
 
     /// The words of an alert, in one line. They may contain foreign texts, such as an error of Xen.
     private static func words(of alert: Alert) -> String {
         let wording = alert.cause.message.wording
-        return line(alert.isOpen ? wording.whole : wording.detail, bytes: textBytes)
+        return line(alert.isOpen || alert.isNotice ? wording.whole : wording.detail, bytes: textBytes)
     }
 
     /// The text without control characters, cut to a number of bytes.
@@ -50,6 +52,7 @@ struct AlertLetter: Sendable {
     private var paragraphs: [String] {
         guard !alerts.isEmpty else { return [Message.alertTest(server: server).words] }
         return alerts.map { alert in
+            if alert.isNotice { return "NOTICE: \(Self.words(of: alert)) (\(Self.moment(alert.cause.since)))" }
             let (number, since) = (alert.id == 0 ? "" : " \(alert.id)", Self.moment(alert.cause.since))
             guard let end = alert.endedAt else {
                 return "\(Self.status(of: alert)): \(Self.words(of: alert)) (Alert\(number), since \(since))"
@@ -116,6 +119,10 @@ struct AlertLetter: Sendable {
                 "since": .text(APITime(milliseconds: alert.cause.since.milliseconds).description),
             ]
             members["endedAt"] = alert.endedAt.map { .text(APITime(milliseconds: $0.milliseconds).description) }
+            if alert.isNotice {
+                members["status"] = .text("notice")
+                members.removeValue(forKey: "severity")
+            }
             return .object(members)
         }
         do {

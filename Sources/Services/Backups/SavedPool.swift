@@ -101,6 +101,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var testText: String?
         package var testSeconds: Int?
         package var alertAfterHours: Int?
+        package var notifies: Bool?
     }
 
     package var groups: [Group]
@@ -178,7 +179,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
                 targets: plan.targets.compactMap { whole.backups.targets[$0]?.definition.identity },
                 keepLast: keep.last, keepDaily: keep.daily, keepWeekly: keep.weekly, keepMonthly: keep.monthly, freezes: plan.freezes,
                 testText: plan.restoreTest?.consoleText, testSeconds: plan.restoreTest?.timeoutSeconds,
-                alertAfterHours: plan.alertAfterHours)
+                alertAfterHours: plan.alertAfterHours, notifies: plan.notifies)
         }
     }
 

@@ -296,6 +296,7 @@ package struct LostObjectReading {
         let missing = groups.count - definition.groups.count
         if missing > 0, !isTrial { notes.append("The pool lacks \(missing) of its groups.") }
         definition.freezes = plan.freezes
+        definition.notifies = plan.notifies ?? false
         definition.alertAfterHours = plan.alertAfterHours
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
         if let fault = definition.fault { throw APIRefusal(.conflict, fault) }

@@ -67,6 +67,7 @@ final class SimulatedBackups {
         case 11:
             guard var plan = state.backups.plans[Self.name]?.definition else { return nil }
             plan.isForAll = false
+            plan.notifies = true
             plan.machines = Set(state.machines.keys.sorted().suffix(2).compactMap { state.machines[$0]?.uuid })
             return .backup(.putPlan(plan, isNew: false))
         default: return nil

@@ -47,6 +47,7 @@ function PlanDialog({ plan, targets, onClose }) {
       timeZone: ifChanged(form.get("zone").trim(), plan?.timeZone),
       keep: isSameRetention ? undefined : Object.fromEntries(COUNTS.map((kind) => [kind, Number(form.get(kind))])),
       freeze: ifChanged(form.has("freeze"), plan?.freeze),
+      notify: ifChanged(form.has("notify"), plan?.notify),
       test: ifChanged(isTesting, plan?.test),
       testText: ifChanged(form.get("text") || undefined, plan?.testText),
       testTimeoutSeconds: ifChanged(Number(form.get("seconds")) || undefined, plan?.testTimeoutSeconds),
@@ -97,6 +98,7 @@ function PlanDialog({ plan, targets, onClose }) {
         help="With 0, the pool computes the hours from the schedule."
       />
       <${Check} name="freeze" label="Freeze the file systems of guests" help="This needs qemu-ga in each guest." checked=${plan?.freeze ?? false} />
+      <${Check} name="notify" label="Send a message after each run" help="It goes to the recipients of alerts." checked=${plan?.notify ?? false} />
       <${Check}
         label="Test the backups each week"
         help="The pool restores each machine, and boots it without a network."

@@ -6174,6 +6174,11 @@ nonisolated struct WireBackupPlanDefinition: @unchecked Sendable {
   /// Clears the value of `alertAfterHours`. Subsequent reads from it will return its default value.
   mutating func clearAlertAfterHours() {_uniqueStorage()._alertAfterHours = nil}
 
+  var notifies: Bool {
+    get {_storage._notifies}
+    set {_uniqueStorage()._notifies = newValue}
+  }
+
   var isForAll: Bool {
     get {_storage._isForAll}
     set {_uniqueStorage()._isForAll = newValue}
@@ -6670,12 +6675,38 @@ nonisolated struct WireBackupPlanState: Sendable {
 
   var number: UInt64 = 0
 
+  var tally: WireBackupTally {
+    get {_tally ?? WireBackupTally()}
+    set {_tally = newValue}
+  }
+  /// Returns true if `tally` has been explicitly set.
+  var hasTally: Bool {self._tally != nil}
+  /// Clears the value of `tally`. Subsequent reads from it will return its default value.
+  mutating func clearTally() {self._tally = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _definition: WireBackupPlanDefinition? = nil
   fileprivate var _lastSlot: Int64? = nil
+  fileprivate var _tally: WireBackupTally? = nil
+}
+
+nonisolated struct WireBackupTally: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var wanted: UInt32 = 0
+
+  var good: UInt32 = 0
+
+  var waiting: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireBackupJobState: Sendable {
@@ -22010,7 +22041,7 @@ nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupPlanDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tags\0\u{1}targets\0\u{3}minute_of_day\0\u{3}every_hours\0\u{1}days\0\u{3}time_zone\0\u{1}last\0\u{1}daily\0\u{1}weekly\0\u{1}monthly\0\u{3}is_on\0\u{1}freezes\0\u{3}test_text\0\u{3}test_seconds\0\u{3}alert_after_hours\0\u{4}\u{b}is_for_all\0\u{1}machines\0\u{1}groups\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tags\0\u{1}targets\0\u{3}minute_of_day\0\u{3}every_hours\0\u{1}days\0\u{3}time_zone\0\u{1}last\0\u{1}daily\0\u{1}weekly\0\u{1}monthly\0\u{3}is_on\0\u{1}freezes\0\u{3}test_text\0\u{3}test_seconds\0\u{3}alert_after_hours\0\u{1}notifies\0\u{4}\u{a}is_for_all\0\u{1}machines\0\u{1}groups\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -22029,6 +22060,7 @@ nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProt
     var _testText: String = String()
     var _testSeconds: Int64? = nil
     var _alertAfterHours: Int64? = nil
+    var _notifies: Bool = false
     var _isForAll: Bool = false
     var _machines: [WireUuid] = []
     var _groups: [UInt64] = []
@@ -22058,6 +22090,7 @@ nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProt
       _testText = source._testText
       _testSeconds = source._testSeconds
       _alertAfterHours = source._alertAfterHours
+      _notifies = source._notifies
       _isForAll = source._isForAll
       _machines = source._machines
       _groups = source._groups
@@ -22095,6 +22128,7 @@ nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProt
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._testText) }()
         case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._testSeconds) }()
         case 16: try { try decoder.decodeSingularInt64Field(value: &_storage._alertAfterHours) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._notifies) }()
         case 27: try { try decoder.decodeSingularBoolField(value: &_storage._isForAll) }()
         case 28: try { try decoder.decodeRepeatedMessageField(value: &_storage._machines) }()
         case 29: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._groups) }()
@@ -22158,6 +22192,9 @@ nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._alertAfterHours {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 16)
       } }()
+      if _storage._notifies != false {
+        try visitor.visitSingularBoolField(value: _storage._notifies, fieldNumber: 17)
+      }
       if _storage._isForAll != false {
         try visitor.visitSingularBoolField(value: _storage._isForAll, fieldNumber: 27)
       }
@@ -22192,6 +22229,7 @@ nonisolated extension WireBackupPlanDefinition: SwiftProtobuf.Message, SwiftProt
         if _storage._testText != rhs_storage._testText {return false}
         if _storage._testSeconds != rhs_storage._testSeconds {return false}
         if _storage._alertAfterHours != rhs_storage._alertAfterHours {return false}
+        if _storage._notifies != rhs_storage._notifies {return false}
         if _storage._isForAll != rhs_storage._isForAll {return false}
         if _storage._machines != rhs_storage._machines {return false}
         if _storage._groups != rhs_storage._groups {return false}
@@ -23033,7 +23071,7 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupPlanState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{3}last_slot\0\u{3}ran_at\0\u{3}changed_at\0\u{2}\u{b}number\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{3}last_slot\0\u{3}ran_at\0\u{3}changed_at\0\u{1}tally\0\u{2}\u{a}number\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -23045,6 +23083,7 @@ nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularInt64Field(value: &self._lastSlot) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.ranAt) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._tally) }()
       case 15: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
       default: break
       }
@@ -23068,6 +23107,9 @@ nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf.
     if self.changedAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 4)
     }
+    try { if let v = self._tally {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     if self.number != 0 {
       try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 15)
     }
@@ -23080,6 +23122,47 @@ nonisolated extension WireBackupPlanState: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.ranAt != rhs.ranAt {return false}
     if lhs.changedAt != rhs.changedAt {return false}
     if lhs.number != rhs.number {return false}
+    if lhs._tally != rhs._tally {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireBackupTally: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".BackupTally"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}wanted\0\u{1}good\0\u{1}waiting\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.wanted) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.good) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.waiting) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.wanted != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wanted, fieldNumber: 1)
+    }
+    if self.good != 0 {
+      try visitor.visitSingularUInt32Field(value: self.good, fieldNumber: 2)
+    }
+    if self.waiting != 0 {
+      try visitor.visitSingularUInt32Field(value: self.waiting, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireBackupTally, rhs: WireBackupTally) -> Bool {
+    if lhs.wanted != rhs.wanted {return false}
+    if lhs.good != rhs.good {return false}
+    if lhs.waiting != rhs.waiting {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

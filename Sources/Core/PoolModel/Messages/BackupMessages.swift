@@ -11,6 +11,7 @@ extension Message {
     package static let backupCredentialsInvalid = Message(code: "backup-credentials-invalid")
     package static let backupDiskHasWriter = Message(code: "backup-disk-has-writer")
     package static let backupBandwidthInvalid = Message(code: "backup-bandwidth-invalid")
+    package static let backupRunEnded = Message(code: "backup-run-ended")
     package static let backupDiskUnsupported = Message(code: "backup-disk-unsupported")
     package static let backupDiskUnusable = Message(code: "backup-disk-unusable")
     package static let backupGivenUp = Message(code: "backup-given-up")

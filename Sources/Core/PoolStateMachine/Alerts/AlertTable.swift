@@ -56,7 +56,16 @@ package struct AlertTable: Hashable, Sendable {
             exposedSecrets = []
             context.note(.pool, pool, .settingChanged, .exposedSecretsDismissed)
         }
+        all.removeAll { $0.isNotice && $0.unsent.isEmpty }
         return .none
+    }
+
+    /// Sends a message once by each way.
+    mutating func notify(_ message: Message, at time: PoolTime) {
+        guard !settings.ways.isEmpty else { return }
+        let cause = AlertCause(Alert.noticeSubject, .warning, message, since: time)
+        store(Alert(id: revision + 1, cause: cause, endedAt: time, revision: 0), unsent: settings.ways)
+        limitEnded()
     }
 
     private mutating func configure(_ change: AlertSettingsChange, _ pool: String, _ context: inout ApplyContext) throws(Refused) {
@@ -95,6 +104,10 @@ package struct AlertTable: Hashable, Sendable {
         alert.endedAt = max(context.time, alert.cause.since)
         store(alert, unsent: settings.ways)
         context.note(.pool, pool, .alertEnded, .alertIsOver(alert: alert.id, kind: alert.cause.message.code))
+        limitEnded()
+    }
+
+    private mutating func limitEnded() {
         guard all.count(where: { !$0.isOpen }) > Alert.mostEnded,
             let oldest = all.firstIndex(where: { !$0.isOpen && $0.unsent.isEmpty }) ?? all.firstIndex(where: { !$0.isOpen })
         else { return }
@@ -113,7 +126,7 @@ package struct AlertTable: Hashable, Sendable {
 
 extension PoolView {
     /// The open alerts and the newest ended ones, by revision. Nil for a reader of a part of the pool, because alerts name any object.
-    package var alerts: [Alert]? { isComplete ? state.alerts.all : nil }
+    package var alerts: [Alert]? { isComplete ? state.alerts.all.filter { !$0.isNotice } : nil }
 
     /// The cause for each way whose last delivery failed.
     package var alertFailures: [AlertWay: Message] { isComplete ? state.alerts.failures : [:] }

@@ -17,7 +17,7 @@ enum BackupCommands {
         case .runPlan(let name, let minute):
             let plan = try state.backups.plan(name).definition
             let machines = state.machinesToBackUp().filter(plan.selects).map(\.id)
-            try state.backups.run(name, at: minute, machines, &state.context)
+            if let former = try state.backups.run(name, at: minute, machines, &state.context) { RunReports.send(former, of: name, &state) }
         case .backUp(let reference, let target, let freezes):
             let machine = try state.machines.existing(try state.machines.number(of: reference))
             let own = state.backups.targetsInOrder.first { $0.writeObstacle == nil }?.name ?? state.backups.targets.keys.min()

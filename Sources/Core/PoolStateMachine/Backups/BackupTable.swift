@@ -54,6 +54,10 @@ package struct BackupTable: Hashable, Sendable {
     var inconsistency: String? {
         let named = plans.values.flatMap(\.definition.targets) + jobs.map(\.target) + results.values.joined().map(\.target)
         if !named.allSatisfy({ targets[$0] != nil }) { return "A plan, a job or a result of backups names a target that does not exist." }
+        for plan in plans.values where plan.tally != nil {
+            let due = results.values.joined().count { $0.due.contains { $0.run.plan == plan.name } }
+            if plan.tally?.waiting != due { return "The tally of a backup plan does not match its due backups." }
+        }
         let running = jobs.filter { $0.server != nil && !$0.isAbandoned }
         let isShared = running.contains { job in job.work.isExclusive && running.count { $0.target == job.target } > 1 }
         return isShared ? "A job that needs a backup target for itself shares it." : nil
@@ -183,13 +187,17 @@ package struct BackupTable: Hashable, Sendable {
     }
 
     /// Makes a backup due for each machine of the plan at each of its targets. A backup of the former run that still waits is replaced.
-    mutating func run(_ name: BackupName, at minute: Int64, _ machines: [VirtualMachineID], _ context: inout ApplyContext) throws(Refused) {
+    ///
+    /// - Returns: the tally of the former run, if this one ends it.
+    mutating func run(_ name: BackupName, at minute: Int64, _ machines: [VirtualMachineID], _ context: inout ApplyContext) throws(Refused)
+        -> BackupTally?
+    {
         let plan = try plan(name)
         var slot = minute
         if case .master = context.principal {
-            guard let new = plan.newSlot(at: minute) else { return }
+            guard let new = plan.newSlot(at: minute) else { return nil }
             plans[name]?.lastSlot = new
-            guard plan.lastSlot != nil else { return }
+            guard plan.lastSlot != nil else { return nil }
             slot = max(0, new)
         }
         plans[name]?.ranAt = context.proposedAt
@@ -200,6 +208,15 @@ package struct BackupTable: Hashable, Sendable {
             }
         }
         context.note(.backupPlan, name.text, .backupPlanRan, .backupPlanRuns(plan: name, count: machines.count))
+        plans[name]?.tally = plan.definition.notifies ? BackupTally(wanted: (machines.count + 1) * plan.definition.targets.count) : nil
+        return plan.tally
+    }
+
+    /// Removes and returns the tallies of the runs that are over, by plan.
+    mutating func takeEndedRuns() -> [(plan: BackupName, tally: BackupTally)] {
+        let ended = plans.values.filter { $0.tally?.waiting == 0 }.sorted { $0.name < $1.name }
+        for plan in ended { plans[plan.name]?.tally = nil }
+        return ended.compactMap { plan in plan.tally.map { (plan.name, $0) } }
     }
 
     private mutating func dropDue(of plan: BackupName, exceptAt kept: [BackupName]) {
@@ -208,11 +225,19 @@ package struct BackupTable: Hashable, Sendable {
                 list[position].due.removeAll { $0.run.plan == plan }
             }
         }
+        let waiting = results.values.joined().count { $0.due.contains { $0.run.plan == plan } }
+        plans[plan]?.tally?.waiting = waiting
     }
 
     // MARK: Results
 
-    mutating func forget(_ machine: VirtualMachineID) { results[machine] = nil }
+    mutating func forget(_ machine: VirtualMachineID) {
+        for due in results(of: machine).flatMap(\.due) {
+            plans[due.run.plan]?.tally?.wanted -= 1
+            plans[due.run.plan]?.tally?.waiting -= 1
+        }
+        results[machine] = nil
+    }
 
     private mutating func changeResults(_ change: (inout [BackupResult]) -> Void) {
         results = results.compactMapValues { former in
@@ -263,7 +288,11 @@ package struct BackupTable: Hashable, Sendable {
             if let good { target.ledger.add(BackupKey(of: good.backup), at: context.index) }
             if failure.code == Message.backupTargetDamaged.code, !target.isSuspect { target.isCheckDue = true }
             guard hasSubject else { break }
+            let formerDue = self.result(of: job.work.machine, at: job.target)?.due.count ?? 0
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
+            guard let plan = job.work.run?.plan, self.result(of: job.work.machine, at: job.target)?.due.count != formerDue else { break }
+            plans[plan]?.tally?.waiting -= 1
+            if good != nil { plans[plan]?.tally?.good += 1 }
         case .expire:
             target.isExpiryDue = false
             target.expiredAt = time

@@ -32,6 +32,7 @@ package struct BackupPlanDocument: PageElement {
     package var keep: BackupRetentionDocument
     package var isOn: Bool
     package var freeze: Bool
+    package var notify = false
     package var test: Bool
     package var testText: String?
     package var testTimeoutSeconds: Int?
@@ -57,6 +58,7 @@ package struct BackupPlanDocument: PageElement {
             Field("keep", "The backups that the plan keeps of each machine."),
             Field("isOn", "Whether the plan runs by itself."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest."),
+            Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network."),
             Field("testText", "A text on the console with which a test passes. An answer of `qemu-ga` passes too. Default: `login:`."),
             Field("testTimeoutSeconds", .whole(BackupTestSettings.timeouts), "The time that a guest has in a test. Default: 300."),
@@ -100,6 +102,7 @@ package struct AddBackupPlanRequest: APIObject {
     package var keep: BackupRetentionDocument?
     package var isOn: Bool?
     package var freeze: Bool?
+    package var notify: Bool?
     package var test: Bool?
     package var testText: String?
     package var testTimeoutSeconds: Int?
@@ -121,6 +124,7 @@ package struct AddBackupPlanRequest: APIObject {
             Field("keep", "The backups that the plan keeps of each machine. Default: 7 daily and 4 weekly ones."),
             Field("isOn", "Whether the plan runs by itself. Default: true."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest. Default: false."),
+            Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network. Default: false."),
             Field("testText", "A text on the console with which a test passes. An answer of `qemu-ga` passes too. Default: `login:`."),
             Field("testTimeoutSeconds", .whole(BackupTestSettings.timeouts), "The time that a guest has in a test. Default: 300."),
@@ -150,6 +154,7 @@ package struct ChangeBackupPlanRequest: APIObject {
     package var keep: BackupRetentionDocument?
     package var isOn: Bool?
     package var freeze: Bool?
+    package var notify: Bool?
     package var test: Bool?
     package var testText: String?
     package var testTimeoutSeconds: Int?
@@ -172,6 +177,7 @@ package struct ChangeBackupPlanRequest: APIObject {
             Field("keep", "The backups that the plan keeps of each machine. Default: 7 daily and 4 weekly ones."),
             Field("isOn", "Whether the plan runs by itself. Default: true."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest. Default: false."),
+            Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network. Default: false."),
             Field("testText", "A text on the console with which a test passes. An answer of `qemu-ga` passes too. Default: `login:`."),
             Field("testTimeoutSeconds", .whole(BackupTestSettings.timeouts), "The time that a guest has in a test. Default: 300."),

@@ -39,6 +39,10 @@ enum BackupWords {
         .backupBandwidthInvalid: """
         The limit for the bandwidth is not valid. => Choose 1 to {limit} Mbit/s, or 0 for no limit.
         """,
+        .backupRunEnded: """
+        The run of the backup plan "{plan}" has {missing?not made {missing} of its {count} backups. => Look for the cause in the status \
+        of the backups[: `ovm backup status`].|made all of its backups ({count}).}
+        """,
         .backupDiskUnsupported: """
         The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
         a disk of the pool[ with `ovm disk import`].

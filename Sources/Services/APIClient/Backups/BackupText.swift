@@ -96,7 +96,7 @@ package enum BackupText {
             let machines: [String] = plan.vms.prefix(4).map { "vm:\($0)" } + (plan.vms.count > 4 ? ["..."] : [])
             let groups: [String] = plan.groups.map { "group:\($0)" }
             let lists: String = plan.all ? "(all)" : (plan.tags + groups + machines).joined(separator: ",")
-            let options: [String?] = [plan.freeze ? "freeze" : nil, plan.test ? "test" : nil]
+            let options: [String?] = [plan.freeze ? "freeze" : nil, plan.test ? "test" : nil, plan.notify ? "notify" : nil]
             let next: String = plan.nextRunAt.map(QuantityText.time) ?? "off"
             let targets: [String] = plan.targets ?? []
             table.add([

@@ -44,6 +44,7 @@ struct BackupPlanHandlers: Handlers {
         change.targets = wanted.targets
         change.keep = wanted.keep
         change.isOn = wanted.isOn
+        change.notify = wanted.notify
         change.at = wanted.at
         change.everyHours = wanted.everyHours
         change.days = wanted.days
@@ -135,6 +136,7 @@ struct BackupPlanHandlers: Handlers {
                 last: keep.last ?? 0, daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0)
         }
         (plan.isOn, plan.freezes) = (change.isOn ?? plan.isOn, change.freeze ?? plan.freezes)
+        plan.notifies = change.notify ?? plan.notifies
         if let hours = change.alertAfterHours { plan.alertAfterHours = hours == 0 ? nil : hours }
         // A setting of the test switches it on.
         let tests = change.test ?? (plan.restoreTest != nil || change.testText != nil || change.testTimeoutSeconds != nil)
@@ -167,6 +169,7 @@ struct BackupPlanHandlers: Handlers {
             timeZone: schedule.timeZone, keep: keep, isOn: plan.isOn, freeze: plan.freezes, test: plan.restoreTest != nil,
             alertAfterHours: plan.mostAgeHours, machines: counts.machines, due: counts.due)
         document.all = plan.isForAll
+        document.notify = plan.notifies
         document.vms = plan.machines.compactMap { state.machine(withUUID: $0)?.name.text }.sorted()
         document.groups = state.groups.values.filter { plan.groups.contains($0.id) }.map(\.name.text).sorted()
         document.targets = showsTargets ? plan.targets.map(\.text) : nil

@@ -35,6 +35,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
             help: ArgumentHelp("The numbers for last, daily, weekly and monthly. A new plan has daily=7,weekly=4.", valueName: "counts"))
         var keep: [NameListArgument] = []
         @Flag(inversion: .prefixedNo, help: "Ask each guest's qemu-ga to freeze its file systems for the moment.") var freeze: Bool?
+        @Flag(inversion: .prefixedNo, help: "Send one message after each run to the recipients of alerts.") var notify: Bool?
         @Flag(inversion: .prefixedNo, help: "Restore each machine once a week, and boot it without a network.") var test: Bool?
         @Option(help: ArgumentHelp("The text on the console with which a test passes. At first it is \"login:\".", valueName: "text"))
         var testText: String?
@@ -62,6 +63,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
             request.at = at
             request.timeZone = timeZone
             request.freeze = freeze
+            request.notify = notify
             request.days = days.names == ["all"] ? ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] : days.names
             request.test = test
             request.testText = testText
@@ -125,6 +127,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
             request.keep = given.keep
             request.isOn = given.isOn
             request.freeze = given.freeze
+            request.notify = given.notify
             request.at = given.at
             request.everyHours = given.everyHours
             request.days = given.days
