@@ -136,13 +136,16 @@ struct BackupWorker: Sendable {
         return BackupFindings(receipt)
     }
 
-    /// The disks of a machine, without its CD drives. A backup has all of them, or fails.
+    /// The disks of a machine, without its CD drives and those that its tags leave out. A backup has all of them, or fails.
     private func disks(of machine: VirtualMachine) throws -> [(device: String, disk: CaptureRequest.Disk)] {
         let settings: DomainSettings
         do { settings = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings } catch {
             throw Failure(cause: .foreign(error.message))
         }
-        return try settings.disks.filter { !$0.isCDROM }.compactMap { disk in
+        let skipped = SkippedDisks(of: machine, in: PoolView(state, seenBy: .everything)).devices
+        let saved = settings.disks.filter { !$0.isCDROM && !skipped.contains($0.virtualDevice) }
+        guard skipped.isEmpty || !saved.isEmpty else { throw Failure(cause: .backupSkipsAllDisks(vm: machine.name)) }
+        return try saved.compactMap { disk in
             // A file of another format can have its data in further files.
             guard let path = disk.hostPath.map(StoragePath.normalized), !disk.isOnNetwork, disk.backendDomain == nil, disk.format == .raw
             else {

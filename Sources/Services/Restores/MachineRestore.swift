@@ -159,6 +159,10 @@ package struct MachineRestore {
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
                     formerRepository: known?.repository, group: group, isFirstBoot: known?.isFirstBoot == true)
+            } else if !disk.isCDROM, let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }) {
+                // The disk may have moved since the backup has left it out.
+                disk = kept
+                notes.append("The machine keeps \(disk.virtualDevice) as it is now, because the backup does not have it.")
             } else if disk.target.isEmpty || present.contains(disk) {
                 // The device needs nothing from the backup.
             } else if let iso = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)), disk.access == .read, mayInsert(iso)
@@ -217,6 +221,12 @@ package struct MachineRestore {
         }
         volumes.reservesSpace = true
         try restoreDisks(&settings, for: machine.name, group: nil, keepsNames: false, present: present.disks)
+        // A disk that no backup has must not go to the bin.
+        if !keepsDisks, let device = SkippedDisks(of: machine, in: state).devices.first(where: source.has) {
+            throw APIRefusal(
+                .conflict, cause: "The backup \(source.shortName) replaces \(device), but the present backups leave that disk out.",
+                remedy: "Keep the replaced disks: `ovm backup restore \(source.shortName) --in-place --keep-disks`.")
+        }
         for disk in present.disks where source.has(disk.virtualDevice) {
             guard disk.hostPath.flatMap(state.volume(atPathOnServers:))?.madeWith != machine.id || disk.access.isShared else { continue }
             notes.append("The machine gets a disk of its own as \(disk.virtualDevice). \(APIRefusal.shown(disk.target)) stays as it is.")

@@ -97,6 +97,9 @@ function PresentBackups({ machine, view, canAct }) {
           </li>
         `}
       </ul>
+      <p class="note">
+        ${status?.skippedDisks ? `The tags of this machine leave out ${status.skippedDisks.join(", ")}.` : "A tag like no-backup.xvdb leaves a disk out."}
+      </p>
     <//>
     <${BackupList} view=${view} vm=${machine.name} />
     ${isAsking && html`<${BackUpDialog} machine=${machine} onClose=${() => setIsAsking(false)} />`}

@@ -65,6 +65,23 @@ struct HostileBackupTests {
         #expect(change.requirements.interfaces.map(\.address) == web.requirements.interfaces.map(\.address))
     }
 
+    @Test("a restore in place keeps a disk that the backup has left out, also after its move")
+    func keepsSkippedDisk() async throws {
+        _ = try await pool.createMachine(
+            #"{"name": "db", "memoryMiB": 64, "disks": [{"sizeMiB": 8}, {"sizeMiB": 8}], "networks": ["xenbr0"]}"#)
+        let state = PoolView(await pool.scene.gateway.state, seenBy: .everything)
+        var machine = try #require(state.machines.first { $0.name.text == "db" })
+        let key = try #require(TagKey("no-backup.db-disk2"))
+        machine.tags[key] = ""
+        var restore = try await restore("disk = ['/a,raw,xvda,w', '/former,raw,xvdb,w']")
+
+        let command = try restore.replace(machine, keepsDisks: false)
+
+        guard case .restore(.replace(_, let change, _, _)) = command else { throw Scene.Unexpected.stream }
+        #expect(SkippedDisks(of: machine, in: state).devices == ["xvdb"])
+        #expect(change.requirements.diskPaths == ["/OVS/disks/db-disk3.img", "/OVS/disks/db-disk2.img"] && restore.notes.count == 1)
+    }
+
     @Test("the copy of a test has no network and no device of a server, and a foreign kernel needs an administrator")
     func isolatesTest() async throws {
         var restore = try await restore(Self.hostile + "\nkernel = '/etc/shadow'")

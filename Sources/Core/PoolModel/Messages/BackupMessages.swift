@@ -12,6 +12,8 @@ extension Message {
     package static let backupDiskHasWriter = Message(code: "backup-disk-has-writer")
     package static let backupBandwidthInvalid = Message(code: "backup-bandwidth-invalid")
     package static let backupRunEnded = Message(code: "backup-run-ended")
+    package static let backupSkipsDisks = Message(code: "backup-skips-disks")
+    package static let backupSkipsAllDisks = Message(code: "backup-skips-all-disks")
     package static let backupDiskUnsupported = Message(code: "backup-disk-unsupported")
     package static let backupDiskUnusable = Message(code: "backup-disk-unusable")
     package static let backupGivenUp = Message(code: "backup-given-up")

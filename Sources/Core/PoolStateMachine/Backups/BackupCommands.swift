@@ -216,7 +216,9 @@ enum BackupCommands {
             }
         case .done(let findings):
             let cause = message(after: job.work, findings.backup ?? BackupFindings())
-            state.context.endTask(job.id, .done, cause: Message.sequence([cause, machine?.omissionOfBackup ?? .empty]).bounded)
+            let skipped = machine.map { SkippedDisks(of: $0, in: PoolView(state, seenBy: .everything)).devices } ?? []
+            let skips: Message = skipped.isEmpty ? .empty : .backupSkipsDisks(devices: skipped)
+            state.context.endTask(job.id, .done, cause: Message.sequence([cause, skips, machine?.omissionOfBackup ?? .empty]).bounded)
             if job.work == .expire, let count = findings.backup?.deleted, count > 0 {
                 state.context.note(.backupTarget, job.target.text, .backupDeleted, .backupsHaveExpired(count: count, name: job.target))
             }

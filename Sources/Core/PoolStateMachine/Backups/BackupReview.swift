@@ -55,6 +55,7 @@ struct BackupReview {
             digest.add(disk.path)
             digest.add(state.volumes.at(disk.path)?.changedAt.number ?? 0)
         }
+        for name in SkippedDisks.names(in: machine).sorted() { digest.add(name) }
         if otherWriter(of: machine) != nil { digest.add(UInt64(1)) }
         return digest.result
     }
@@ -90,7 +91,14 @@ struct BackupReview {
         if machine.placement == nil, let sighting = state.sightings(of: machine.id).first {
             return .snapshotOfUnmanagedDomain(vm: machine.name, sighting: sighting.message)
         }
-        let paths = machine.requirements.diskPaths + state.diskClaims[machine.id].flatMap(\.files)
+        guard writer(beside: machine, except: []) != nil else { return nil }
+        return writer(beside: machine, except: SkippedDisks(of: machine, in: PoolView(state, seenBy: .everything)).paths)
+    }
+
+    private func writer(beside machine: VirtualMachine, except skipped: [String]) -> Message? {
+        func isSaved(_ path: String) -> Bool { skipped.isEmpty || !skipped.contains(StoragePath.normalized(path)) }
+        let paths =
+            machine.requirements.diskPaths.filter(isSaved) + state.diskClaims[machine.id].filter { isSaved($0.path) }.flatMap(\.files)
         let disks = state.placer.diskSituation(of: machine, paths.map { MachineDisk($0, .read) })
         guard !disks.holders.isEmpty else { return nil }
         for server in servers(for: machine, among: state.activeServers.filter { !$0.isWitness }) {

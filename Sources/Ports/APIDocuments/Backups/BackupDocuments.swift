@@ -141,6 +141,7 @@ package struct BackupResultDocument: APIObject {
 package struct BackupStatusDocument: PageElement {
     package var vm: String
     package var hasPlan: Bool
+    package var skippedDisks: [String]?
     package var results: [BackupResultDocument]
 
     package static let listKey = "machines"
@@ -149,6 +150,7 @@ package struct BackupStatusDocument: PageElement {
         [
             Field("vm", .machineName, "The machine."),
             Field("hasPlan", "Whether a plan that is on has the machine."),
+            Field("skippedDisks", .virtualDevice, "The devices that tags like `no-backup.xvdb` leave out. Absent if there are none."),
             Field("results", "One for each target that has its backups, or should have them."),
         ])
 

@@ -43,6 +43,13 @@ enum BackupWords {
         The run of the backup plan "{plan}" has {missing?not made {missing} of its {count} backups. => Look for the cause in the status \
         of the backups[: `ovm backup status`].|made all of its backups ({count}).}
         """,
+        .backupSkipsDisks: """
+        The tags of the machine leave these disks out: {devices}.
+        """,
+        .backupSkipsAllDisks: """
+        The tags of "{vm}" leave all of its disks out of the backup. => Remove one of the tags that begin with `no-backup.`[: `ovm vm \
+        tag rm {vm} KEY`].
+        """,
         .backupDiskUnsupported: """
         The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
         a disk of the pool[ with `ovm disk import`].

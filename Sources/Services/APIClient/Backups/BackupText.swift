@@ -45,6 +45,7 @@ package enum BackupText {
         ])
         var notes: [String] = []
         for machine in machines {
+            if let skipped = machine.skippedDisks { notes.append("\(machine.vm): Its tags leave out \(skipped.joined(separator: ", ")).") }
             if machine.results.isEmpty { table.add([machine.vm, "no plan", "", "", "", "", "", "", ""]) }
             for result in machine.results {
                 table.add(row(of: result, machine))

@@ -75,14 +75,17 @@ struct BackupHandlers: Handlers {
         let name = request.query["vm"]
         let time = clock.now().wall
         let isAdministrator = try await isAdministrator(request)
-        return try await reads.answer(request) { state, _ throws(APIRefusal) in
+        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
             let one = try name.map { (text) throws(APIRefusal) in try state.machine(atPath: text) }
             let (machines, next) = page.cut(one.map { [$0] } ?? state.machinesToBackUp, by: \.name)
             let plans = state.backupPlans.map(\.definition).filter(\.isOn)
             let documents = machines.map { machine in
-                BackupStatusDocument(
+                var document = BackupStatusDocument(
                     vm: machine.name.text, hasPlan: plans.contains { $0.selects(machine) },
                     results: state.backupStandings(of: machine, at: time).map { BackupResultDocument($0, isAdministrator) })
+                let skipped = SkippedDisks(of: machine, in: state).devices
+                document.skippedDisks = skipped.isEmpty ? nil : skipped
+                return document
             }
             return Page(documents, next: next?.text)
         }

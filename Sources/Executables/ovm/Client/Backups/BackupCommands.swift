@@ -26,7 +26,7 @@ struct BackupCommands: AsyncParsableCommand {
             commandName: "run", abstract: "Back up a virtual machine now.",
             discussion: """
                 The backup has the configuration and all disks at one moment, but no memory and no CD. It belongs to no plan, and stays \
-                until you delete it.
+                until you delete it. A tag like no-backup.xvdb or no-backup.DISK leaves a disk out of all backups of its machine.
 
                   ovm backup run web01
                   ovm backup run db01 --freeze --to offsite

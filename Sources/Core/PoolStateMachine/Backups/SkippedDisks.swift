@@ -1,0 +1,32 @@
+package import PoolModel
+import VMConfigFile
+
+/// The disks that the backups of a machine leave out. The tag `no-backup.NAME` names one, by its name in the pool or by its device.
+package struct SkippedDisks {
+    private static let prefix = "no-backup."
+
+    package private(set) var devices: [String] = []
+    /// Normalized.
+    private(set) var paths: [String] = []
+
+    /// Parses the vm.cfg if the machine has such a tag.
+    package init(of machine: VirtualMachine, in view: PoolView) {
+        let names = Self.names(in: machine)
+        guard !names.isEmpty else { return }
+        let disks: [DiskConfiguration]
+        do { disks = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings.disks } catch { return }
+        // One tag must not hit two disks, so a device comes before a disk with the same name.
+        let volumeNames = names.subtracting(disks.map(\.virtualDevice))
+        for disk in disks where !disk.isCDROM {
+            let path = disk.hostPath.map(StoragePath.normalized)
+            let volume = path.flatMap { view.state.volumes.at($0) }
+            guard names.contains(disk.virtualDevice) || volume.map({ volumeNames.contains($0.name.text) }) == true else { continue }
+            devices.append(disk.virtualDevice)
+            if let path { paths.append(path) }
+        }
+    }
+
+    static func names(in machine: VirtualMachine) -> Set<String> {
+        Set(machine.tags.keys.filter { $0.text.hasPrefix(prefix) }.map { String($0.text.dropFirst(prefix.count)) })
+    }
+}
