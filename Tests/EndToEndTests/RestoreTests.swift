@@ -207,6 +207,12 @@ struct RestoreTests {
         try ovm("backup restore \(backup) --in-place")
         #expect(try ovm.disks(of: "web") == saved && ovm.identity(of: "web") == identity)
 
+        try ovm("disk clone web-restored-disk2 loose")
+        try admin("backup run --disk loose")
+        try admin("backup restore \(try #require(try admin("backup ls -o name").split(separator: "\n").last)) --as back")
+        let file = try #require(try ovm.object("disk show back")["path"] as? String)
+        #expect(try Data(contentsOf: URL(filePath: file)) == saved[1])
+
         try ovm("vm rm web --disks")
         let uuid = try #require(identity.first { $0.count == 36 })
         try "name = 'trap'\nmemory = 64\ntype = 'hvm'\nuuid = '\(uuid)'\n".write(

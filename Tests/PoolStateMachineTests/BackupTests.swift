@@ -414,4 +414,20 @@ import Testing
         pool.scene.apply(.alerts(.delivered(.webhook, through: 9, failure: nil)), by: .server(PoolScene.one))
         #expect(pool.scene.state.alerts.all.isEmpty && pool.scene.state.inconsistency == nil)
     }
+
+    @Test("a disk gets a backup of its own, unless a machine takes it meanwhile", arguments: [true, false])
+    func savesDisk(isTaken: Bool) throws {
+        var pool = try Pool()
+        var storage = try StorageScene(in: pool.scene)
+        let disk = try storage.makeVolume("data")
+        pool.scene = storage.scene
+        let task = try pool.scene.task(pool.scene.apply(.backup(.begin(.saveDisk(disk.id), target: pool.name))))
+
+        if isTaken { pool.scene.apply(.createMachine(try StorageScene.machine("web", disks: [MachineDisk("/repo/disks/data.img")]))) }
+        pool.end(task)
+
+        #expect(pool.scene.state.tasks[task]?.state == (isTaken ? .failed : .done))
+        #expect(pool.table.targets[pool.name]?.ledger.records.count == (isTaken ? 0 : 1))
+        #expect(pool.table.allResults.isEmpty)
+    }
 }

@@ -57,7 +57,7 @@ struct BackupRoundTripTests {
             .backUp(.numbered(machine), target: name, freezes: true), .begin(.check(readsAll: true), target: name),
             .forget([id], target: name, owners: ObjectOwners(owner: AccountID(1), group: nil)), .begin(.expire, target: name),
             .begin(.savePool(run), target: name), .begin(.backUp(machine, run: run, freezes: true), target: name), .removeTarget(name),
-            .acceptLoss(name, readsAll: true), .report(facts, target: name),
+            .acceptLoss(name, readsAll: true), .report(facts, target: name), .begin(.saveDisk(VolumeID(9_999)), target: name),
         ]
         let report = PoolCommand.storageReported(TaskID(1), server: ServerID(1), session: SessionNumber(1), attempt: 1, .done(findings))
 

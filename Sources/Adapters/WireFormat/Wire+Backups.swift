@@ -172,6 +172,7 @@ extension WireBackupWork {
         switch work {
         case .backUp(let machine, _, let isOn): (backUp, freezes) = (machine.number, isOn)
         case .savePool: savePool = true
+        case .saveDisk(let volume): saveDisk = volume.number
         case .expire: expire = true
         case .forget(let backups): forget = .with { $0.ids = backups }
         case .check(let readsAll): check = readsAll
@@ -182,6 +183,7 @@ extension WireBackupWork {
         switch kind {
         case .backUp(let machine): return .backUp(VirtualMachineID(machine), run: hasRun ? try run.model() : nil, freezes: freezes)
         case .savePool: return .savePool(try run.model())
+        case .saveDisk(let volume): return .saveDisk(VolumeID(volume))
         case .expire: return .expire
         case .forget(let wire): return .forget(try WireField.backups(wire.ids))
         case .check(let readsAll): return .check(readsAll: readsAll)

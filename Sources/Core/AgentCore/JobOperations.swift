@@ -50,6 +50,10 @@ struct JobOperations {
         for plan in state.backups.plans.values where plan.definition.targets.contains(job.target) {
             operation.retention[plan.name] = plan.definition.retention
         }
+        if let volume = job.work.disk.flatMap({ state.volumes[$0] }), let repository = state.repositories[volume.repository] {
+            operation.volumes = [.init(place: VolumePlace(volume, in: repository.place), repository: repository.name)]
+            operation.groupName = volume.group.flatMap { state.groups[$0]?.name }
+        }
         guard let id = job.work.machine else { return operation }
         guard let machine = state.machines[id] else { return nil }
         operation.machine = machine

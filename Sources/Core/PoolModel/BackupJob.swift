@@ -11,7 +11,7 @@ package enum BackupCommand: Hashable, Sendable {
     case runPlan(BackupName, minute: Int64)
     /// Begins a backup outside all plans. Without a target, it goes to that of the machine's first plan, or to the first one of the pool.
     case backUp(MachineReference, target: BackupName?, freezes: Bool)
-    /// Begins a job. Administrators check targets, and the master begins all that is due.
+    /// Begins a job. Administrators check targets and save disks, and the master begins all that is due.
     case begin(BackupWork, target: BackupName)
     /// Deletes backups. `owners` may do that too: they are set only if all are manual backups of one machine.
     case forget([String], target: BackupName, owners: ObjectOwners?)
@@ -36,6 +36,8 @@ package struct BackupRun: Hashable, Sendable {
 package enum BackupWork: Hashable, Sendable {
     /// `run` is nil for a manual backup.
     case backUp(VirtualMachineID, run: BackupRun?, freezes: Bool)
+    /// Saves a disk that no machine has.
+    case saveDisk(VolumeID)
     /// Saves the description of the pool.
     case savePool(BackupRun)
     /// Deletes the backups that the plans do not keep.
@@ -47,18 +49,19 @@ package enum BackupWork: Hashable, Sendable {
     /// Whether the job needs the target for itself.
     package var isExclusive: Bool {
         switch self {
-        case .backUp, .savePool: false
+        case .backUp, .saveDisk, .savePool: false
         case .expire, .forget, .check: true
         }
     }
 
     package var machine: VirtualMachineID? { if case .backUp(let id, _, _) = self { id } else { nil } }
+    package var disk: VolumeID? { if case .saveDisk(let id) = self { id } else { nil } }
 
     package var run: BackupRun? {
         switch self {
         case .backUp(_, let run, _): run
         case .savePool(let run): run
-        case .expire, .forget, .check: nil
+        case .saveDisk, .expire, .forget, .check: nil
         }
     }
 }

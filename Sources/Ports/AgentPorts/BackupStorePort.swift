@@ -123,11 +123,11 @@ package struct ObjectLock: Hashable, Sendable {
 /// The thing that a backup saves.
 package struct BackupSubject: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable {
-        case machine, pool
+        case machine, pool, disk
     }
 
     package var kind: Kind
-    /// The identifier of the machine or the pool.
+    /// The identifier of the machine, the pool or the disk.
     package var identifier: UniqueIdentifier
     package var name: String
     /// Facts that a list shows, such as the group, the plan and the consistency. At most 32, with 1,024 bytes each.

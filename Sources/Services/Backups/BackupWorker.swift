@@ -48,6 +48,7 @@ struct BackupWorker: Sendable {
             guard let machine = operation.machine else { throw Failure(cause: .machineIsGone) }
             return try await backUp(machine, freezes: freezes, among: listed)
         case .savePool: return try await savePool(among: listed)
+        case .saveDisk(let id): return try await saveDisk(id, among: listed)
         case .expire:
             if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
             // A damaged backup must not take the place of a sound one.
@@ -74,16 +75,8 @@ struct BackupWorker: Sendable {
             kind: .machine, identifier: machine.uuid, name: machine.name.text,
             labels: ListedBackup.labels(for: operation, isFrozen: capture.isFrozen))
         let images = zip(disks, capture.images).map { BackupImage(name: $0.device, captured: $1) }
-        let receipt: BackupReceipt
-        do {
-            receipt = try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images), after: listed)
-        } catch {
-            // restic sees only a file that it cannot read. The image knows why.
-            let fault = error.kind == .local ? await fault(of: capture) : nil
-            await capture.end(.release)
-            if let fault { throw fault }
-            throw error
-        }
+        let content = BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images)
+        let receipt = try await send(content, of: capture, after: listed)
         var findings = BackupFindings(receipt)
         let ways = capture.images.map(\.tracking)
         findings.reading = receipt.hadWrongStamps ? .trackingWrong : ways.contains(.unsupported) ? .unsupported : .changes
@@ -92,6 +85,23 @@ struct BackupWorker: Sendable {
         }
         findings.isFrozen = capture.isFrozen
         await capture.end(receipt.hadWrongStamps ? .discardBase : .keepAsBase)
+        return findings
+    }
+
+    /// No base stays, because such a disk is seldom saved twice.
+    private func saveDisk(_ id: VolumeID, among listed: [StoredBackup]) async throws -> BackupFindings {
+        guard let disk = operation.volumes.first else { throw Failure(cause: .backupNeedsReadyDisk) }
+        var labels = ListedBackup.labels(for: operation, isFrozen: false)
+        labels["group"] = state.volumes[id]?.group?.description
+        labels["repository"] = disk.repository.text
+        let subject = BackupSubject(kind: .disk, identifier: disk.place.label.identity, name: disk.place.label.name.text, labels: labels)
+        let capture = try await captures.capture(CaptureRequest(disks: [.volume(disk.place)], isRunning: false))
+        let images = capture.images.map { BackupImage(name: "disk", captured: $0) }
+        let receipt = try await send(
+            BackupContent(subject: subject, time: clock.now().wall, files: [:], disks: images), of: capture, after: listed)
+        await capture.end(.release)
+        var findings = BackupFindings(receipt)
+        findings.reading = .noBase
         return findings
     }
 
@@ -177,6 +187,17 @@ struct BackupWorker: Sendable {
 
     private func needsHealing(_ subject: UniqueIdentifier, _ listed: [StoredBackup]) -> Bool {
         listed.last { $0.subject.identifier == subject }.flatMap { operation.target.doubt(about: $0.id) } != nil
+    }
+
+    /// Ends the capture if the backup fails.
+    private func send(_ content: BackupContent, of capture: any Capture, after listed: [StoredBackup]) async throws -> BackupReceipt {
+        do { return try await send(content, after: listed) } catch {
+            // restic sees only a file that it cannot read. The image knows why.
+            let fault = error.kind == .local ? await fault(of: capture) : nil
+            await capture.end(.release)
+            if let fault { throw fault }
+            throw error
+        }
     }
 
     private func send(_ given: BackupContent, after listed: [StoredBackup]) async throws(BackupError) -> BackupReceipt {

@@ -114,7 +114,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var machines: [Machine]
     package var rules: [Rule]
     package var plans: [Plan]
-    /// The names of the disks that no machine has. No backup has their data.
+    /// The names of the disks that no machine has. This backup lacks their data.
     package var looseDisks: [String]?
 
     package init(_ whole: PoolState) {

@@ -64,7 +64,14 @@ package enum LostObject: Sendable {
         objects += saved.machines.filter { !stored.contains($0.uuid) }.map {
             .absent(kind: "vm", name: $0.name, reason: "The target has no backup of this machine.")
         }
-        objects += (saved.looseDisks ?? []).map { .absent(kind: "disk", name: $0, reason: "A disk without a machine has no backup.") }
+        let disks = Dictionary(
+            grouping: backups.filter { $0.backup.subject.kind == .disk && $0.isMade(by: time) }, by: \.backup.subject.name)
+        objects += (saved.looseDisks ?? []).map { name in
+            let reason = disks[name]?.max { $0.backup.time < $1.backup.time }.map {
+                "A disk with this name has a backup of its own. To get it back, run `ovm backup restore \($0.shortName)`."
+            }
+            return .absent(kind: "disk", name: name, reason: reason ?? "The target has no backup of a disk with this name.")
+        }
         let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
         return objects + saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) } + saved.plans.map(LostObject.plan)
     }

@@ -70,6 +70,9 @@ final class SimulatedBackups {
             plan.notifies = true
             plan.machines = Set(state.machines.keys.sorted().suffix(2).compactMap { state.machines[$0]?.uuid })
             return .backup(.putPlan(plan, isNew: false))
+        case 12:
+            let disks = state.volumes.values.filter { $0.kind == .disk && $0.madeWith == nil }
+            return disks.map(\.id).max().map { .backup(.begin(.saveDisk($0), target: Self.name)) }
         default: return nil
         }
     }
@@ -87,7 +90,7 @@ final class SimulatedBackups {
         if !pool.isHealing, random.happens(pool.settings.faults.storageFailureMillionths) { return .failed(cause: .backupTargetFull) }
         var (findings, found) = (StorageFindings(), BackupFindings())
         switch (operation.work, work.steps) {
-        case (.backUp, 2), (.savePool, 2): found.backup = store(operation)
+        case (.backUp, 2), (.saveDisk, 2), (.savePool, 2): found.backup = store(operation)
         case (.expire, 2): expire(operation)
         case (.forget(let backups), 2):
             deleted.formUnion(backups)
@@ -102,9 +105,13 @@ final class SimulatedBackups {
     private func store(_ operation: BackupOperation) -> String {
         made += 1
         let id = String((String(repeating: "0", count: 64) + String(made)).suffix(64))
-        let subject = BackupSubject(
+        var subject = BackupSubject(
             kind: operation.machine == nil ? .pool : .machine, identifier: operation.machine?.uuid ?? operation.pool.pool, name: "",
             labels: ListedBackup.labels(for: operation, isFrozen: false))
+        if operation.work.disk != nil, let disk = operation.volumes.first {
+            subject.kind = .disk
+            subject.identifier = disk.place.label.identity
+        }
         stored.append(StoredBackup(id: id, subject: subject, time: pool.checks.reference.poolTime, sequence: made, disks: []))
         return id
     }
@@ -164,7 +171,9 @@ final class SimulatedBackups {
         return table.allResults.filter { $0.target == Self.name }.lazy.compactMap { [self] result in
             guard let good = result.good?.backup, !deleted.contains(good), !stored.contains(where: { $0.id == good }) else { return nil }
             // A backup whose report was lost is good too, and the retention counts it.
-            let isReplaced = stored.contains { $0.id > good && ListedBackup($0, at: Self.name).machine == result.machine }
+            let isReplaced = stored.contains {
+                $0.id > good && $0.subject.kind != .disk && ListedBackup($0, at: Self.name).machine == result.machine
+            }
             return isReplaced || deleted.contains { $0 > good } ? nil : "The last good backup \(good) is not at the target."
         }.first
     }

@@ -114,10 +114,10 @@ function RestoreDialog({ backup, onBegun, onClose }) {
         <${Check} name="keep" label="Keep the replaced disks" help="Otherwise the bin keeps them for a day." />
       ` : html`
         <${Field}
-          label="Name of the new machine"
+          label=${`Name of the new ${backup.kind}`}
           name="name"
           data-focus
-          help=${backup.vm ? "Optional. By default the former name, with -restored if that is taken." : "Leave it empty to get the machine back with its name and its identity."}
+          help=${backup.vm || backup.kind === "disk" ? "Optional. By default the former name, with -restored if that is taken." : "Leave it empty to get the machine back with its name and its identity."}
         />
         <${GroupField} standard="The former one" />
         ${backup.state === "damaged" && html`
@@ -212,15 +212,15 @@ export function BackupList({ view, vm }) {
   const { value, problem } = useBackups(view, vm);
   const [filter, setFilter] = useState("");
   const [dialog, setDialog] = useState(/** @type {{ Shown?: Function, backup?: API.Backup, begun?: API.Restore }} */ (null));
-  const all = value?.backups.filter((backup) => backup.kind === "machine") ?? [];
+  const all = value?.backups.filter((backup) => backup.kind !== "pool") ?? [];
   const backups = all.filter((backup) => [backup.name, backup.vm].some((name) => name?.toLowerCase().includes(filter.trim().toLowerCase())));
   const hasTargets = backups.some((backup) => backup.target);
   /** @param {API.Backup} backup @returns {MenuItem[]} */
   const menu = (backup) => [
     ["Restore", "history", () => setDialog({ Shown: RestoreDialog, backup })],
-    backup.disks.length > 0 && ["Attach a disk", "storage", () => setDialog({ Shown: AttachDialog, backup }), "", "To fetch single files"],
+    backup.kind === "machine" && backup.disks.length > 0 && ["Attach a disk", "storage", () => setDialog({ Shown: AttachDialog, backup }), "", "To fetch single files"],
     backup.vm && ["Test", "done", () => setDialog({ Shown: TestDialog, backup }), "", "Boot a copy without a network"],
-    (!backup.plan || mayAct(session, "administrator")) && ["Delete", "trash", () => setDialog({ Shown: DeleteDialog, backup }), "danger"],
+    ((!backup.plan && backup.kind === "machine") || mayAct(session, "administrator")) && ["Delete", "trash", () => setDialog({ Shown: DeleteDialog, backup }), "danger"],
   ];
   const onBegun = async (/** @type {API.Restore & { meta: API.Meta }} */ begun) => {
     await arrival(begun);
@@ -258,7 +258,7 @@ export function BackupList({ view, vm }) {
                 <td>
                   <${Time} at=${backup.time} />${" "}
                   ${backup.consistency && html`<span class="badge">${CONSISTENCIES[backup.consistency]}</span>`}${" "}
-                  ${!backup.vm && html`<span class="badge">${backup.otherPool ? `of pool ${backup.otherPool}` : "deleted machine"}</span>`}
+                  ${!backup.vm && html`<span class="badge">${backup.otherPool ? `of pool ${backup.otherPool}` : backup.kind === "disk" ? "disk" : "deleted machine"}</span>`}
                   <div><${Status} status=${STATE_LOOKS[backup.state]} /> ${backup.verifiedAt && html`<${Time} at=${backup.verifiedAt} />`}</div>
                 </td>
                 <td>${backup.plan ?? "by hand"}</td>
@@ -292,7 +292,7 @@ export function BackupList({ view, vm }) {
 function BegunDialog({ begun, view, onClose }) {
   const task = view.tasks.get(begun.task);
   return html`
-    <${Dialog} title=${`${task ? taskWord(task.kind) : "Restore"} ${begun.vm}`} onClose=${onClose}>
+    <${Dialog} title=${`${task ? taskWord(task.kind) : "Restore"} ${begun.vm ?? begun.disk}`} onClose=${onClose}>
       <div class="fields" aria-live="polite">
         ${task && isOpen(task) && html`
           <p>${task.progress?.phase ?? withRemedy(task.cause, task.remedy)}</p>
@@ -308,7 +308,7 @@ function BegunDialog({ begun, view, onClose }) {
         ${begun.notes.map((note) => html`<p key=${note}>${note}</p>`)}
       </div>
       <footer>
-        ${view.named("machines", begun.vm) && html`<a class="button" href=${`/ui/vms/${part(begun.vm)}`} onClick=${onClose}>Open ${begun.vm}</a>`}
+        ${begun.vm && view.named("machines", begun.vm) && html`<a class="button" href=${`/ui/vms/${part(begun.vm)}`} onClick=${onClose}>Open ${begun.vm}</a>`}
         <${Button} kind="primary" data-focus onClick=${onClose}>OK<//>
       </footer>
     <//>

@@ -1,13 +1,13 @@
 // Repositories, disks, ISO files and templates.
 import { html, useRef, useState } from "../base/preact.js";
-import { Problem, get, part, request } from "../base/api.js";
+import { Problem, get, getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { beginUpload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
-import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs } from "../components/basics.js";
+import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs, useReading } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
@@ -193,10 +193,27 @@ function Packages({ view, canAct }) {
   `;
 }
 
+/** @param {{ volume: API.Volume, onClose: () => void }} props */
+function BackUpDialog({ volume, onClose }) {
+  const { value } = useReading(() => getAll("/backup-targets", "targets"), "targets");
+  const targets = value?.documents.filter(({ readOnly }) => !readOnly).map(({ name }) => name) ?? [];
+  const submit = async (/** @type {Form} */ form) => {
+    await request("POST", `/volumes/${part(volume.name)}/backups`, { body: { target: form.get("target") || undefined } });
+    go("/ui/backups?tab=all");
+  };
+  return html`
+    <${FormDialog} title=${`Back up ${volume.name}`} action="Back up" onClose=${onClose} onSubmit=${submit}>
+      <p>The backup belongs to no plan, and stays until somebody deletes it.</p>
+      ${targets.length > 1 && html`<${Field} label="Target" name="target" options=${targets} />`}
+    <//>
+  `;
+}
+
 /** @param {{ view: PoolView, kind: "disk" | "iso", canAct: boolean, canApprove: boolean, run: Run }} props */
 function Volumes({ view, kind, canAct, canApprove, run }) {
+  const mayBackUp = mayAct(useSession(), "administrator");
   /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
-  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean, isSaving?: boolean }} */ (null));
   const [begun, setBegun] = useState(/** @type {number} */ (null));
   const volumes = view
     .list("volumes")
@@ -213,6 +230,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
     kind === "disk" && ["Make it larger", "edit", () => setDialog({ volume, isGrowing: true })],
     volume.kind === "disk" && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
     volume.kind === "disk" && ["Copy", "copy", () => setDialog({ volume, isCopying: true })],
+    mayBackUp && volume.kind === "disk" && !volume.machines.length && ["Back up", "backup", () => setDialog({ volume, isSaving: true })],
     ["Rename, or give to a group", "edit", () => setDialog({ volume, isChanging: true })],
     isDeletable(volume) && menuItem("delete-volume", () => setDialog({ volume, isDeleting: true })),
   ];
@@ -278,6 +296,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         <//>
       `}
       ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} />`}
+      ${dialog?.isSaving && html`<${BackUpDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog?.isUpload && html`
         <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => setDialog(null)} />
       `}

@@ -6277,6 +6277,14 @@ nonisolated struct WireBackupWork: Sendable {
     set {kind = .check(newValue)}
   }
 
+  var saveDisk: UInt64 {
+    get {
+      if case .saveDisk(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .saveDisk(newValue)}
+  }
+
   var run: WireBackupRun {
     get {_run ?? WireBackupRun()}
     set {_run = newValue}
@@ -6296,6 +6304,7 @@ nonisolated struct WireBackupWork: Sendable {
     case expire(Bool)
     case forget(WireBackupList)
     case check(Bool)
+    case saveDisk(UInt64)
 
   }
 
@@ -22314,7 +22323,7 @@ nonisolated extension WireBackupList: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupWork"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}back_up\0\u{3}save_pool\0\u{1}expire\0\u{1}forget\0\u{1}check\0\u{1}run\0\u{1}freezes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}back_up\0\u{3}save_pool\0\u{1}expire\0\u{1}forget\0\u{1}check\0\u{1}run\0\u{1}freezes\0\u{3}save_disk\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22369,6 +22378,14 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
       }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._run) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.freezes) }()
+      case 8: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .saveDisk(v)
+        }
+      }()
       default: break
       }
     }
@@ -22400,7 +22417,7 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
       guard case .check(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     }()
-    case nil: break
+    default: break
     }
     try { if let v = self._run {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
@@ -22408,6 +22425,9 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.freezes != false {
       try visitor.visitSingularBoolField(value: self.freezes, fieldNumber: 7)
     }
+    try { if case .saveDisk(let v)? = self.kind {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 

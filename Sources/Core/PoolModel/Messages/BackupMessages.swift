@@ -14,6 +14,8 @@ extension Message {
     package static let backupRunEnded = Message(code: "backup-run-ended")
     package static let backupSkipsDisks = Message(code: "backup-skips-disks")
     package static let backupSkipsAllDisks = Message(code: "backup-skips-all-disks")
+    package static let backupNeedsReadyDisk = Message(code: "backup-needs-ready-disk")
+    package static let backupDiskHasMachine = Message(code: "backup-disk-has-machine")
     package static let backupDiskUnsupported = Message(code: "backup-disk-unsupported")
     package static let backupDiskUnusable = Message(code: "backup-disk-unusable")
     package static let backupGivenUp = Message(code: "backup-given-up")

@@ -28,11 +28,12 @@ package struct BackupAgenda {
     package func jobs() -> [BackupCommand] {
         let (table, review) = (state.backups, BackupReview(state))
         var running = table.jobs.filter { $0.server != nil }
+        let backups = table.jobs.filter { !$0.work.isExclusive && $0.work.disk == nil }
         var begun: [(work: BackupWork, target: BackupName)] = []
         for result in table.allResults.filter({ !$0.due.isEmpty }).sorted(by: { $0.since < $1.since }) {
             guard let due = result.due.first(where: { $0.failures == 0 || hasPassed(BackupLimits.retryPause, since: result.failedAt) }),
                 running.count(where: { $0.target == result.target }) < BackupLimits.jobsOfTarget,
-                !table.jobs.contains(where: { $0.work.machine == result.machine && $0.target == result.target && !$0.work.isExclusive })
+                !backups.contains(where: { $0.work.machine == result.machine && $0.target == result.target })
             else { continue }
             let freezes = table.plans[due.run.plan]?.definition.freezes ?? false
             let work: BackupWork = result.machine.map { .backUp($0, run: due.run, freezes: freezes) } ?? .savePool(due.run)

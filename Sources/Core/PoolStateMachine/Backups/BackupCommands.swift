@@ -68,6 +68,7 @@ enum BackupCommands {
     {
         // The job of a plan fails instead, so that the status shows the cause.
         if let cause = try state.backups.target(target).writeObstacle, work.run == nil { throw Refused(.backupConflict, cause) }
+        if let id = work.disk, let cause = BackupReview(state).obstacle(ofDisk: id) { throw Refused(.backupConflict, cause) }
         // The master repeats its commands, and so may people.
         if let same = state.backups.jobs.first(where: { $0.target == target && $0.work == work && $0.stop != .cancelled }) {
             return .task(same.id)
@@ -80,11 +81,12 @@ enum BackupCommands {
         try requireRoom(for: owners, state)
         let kind: PoolTaskKind =
             switch work {
-            case .backUp, .savePool: .backUp
+            case .backUp, .saveDisk, .savePool: .backUp
             case .expire, .forget: .deleteBackups
             case .check: .checkBackups
             }
-        let name = machine?.name.text ?? (work.run == nil && owners == nil ? target.text : state.pool?.name ?? "")
+        let subject: String? = machine?.name.text ?? work.disk.flatMap { state.volumes[$0]?.name.text }
+        let name = subject ?? (work.run == nil && owners == nil ? target.text : state.pool?.name ?? "")
         state.context.add(
             PoolTask(
                 id: state.context.newTask, kind: kind, subject: work.machine.map(TaskSubject.machine) ?? .pool, subjectName: name,
@@ -231,7 +233,7 @@ enum BackupCommands {
 
     private static func message(after work: BackupWork, _ found: BackupFindings) -> Message {
         switch work {
-        case .backUp, .savePool:
+        case .backUp, .saveDisk, .savePool:
             .backupIsComplete(backup: found.backup.prefix(8), read: found.read, added: found.added, reading: found.reading)
         case .expire, .forget: .backupsAreDeleted(count: found.deleted)
         case .check(let readsAll): .backupTargetIsSound(all: readsAll)

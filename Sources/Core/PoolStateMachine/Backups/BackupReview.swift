@@ -38,6 +38,11 @@ struct BackupReview {
             first = machine.diskServers.first ?? machine.lastServer
             able = servers(for: machine, among: able)
         }
+        if let id = work.disk {
+            if let cause = obstacle(ofDisk: id) { return .impossible(cause) }
+            let place = state.volumes[id].flatMap { state.repositories[$0.repository]?.place }
+            able = able.filter { server in place.map { server.sees($0.identity) } ?? false }
+        }
         let up = able.filter { $0.isSessionOpen && $0.isReachable && $0.lease.order == nil }
         guard !up.isEmpty else { return .waits(able.count == 1 ? .waitingForServer(server: able[0].name) : .backupWaitsForDisks) }
         // A folder or a base may exist only on the first choice, so no other server takes over while that one is busy.
@@ -45,8 +50,16 @@ struct BackupReview {
         return running.count { $0.server == chosen.id } < BackupLimits.jobsOfServer ? .on(chosen) : .waits(.backupWaitsForPlace)
     }
 
-    /// The digest of all that must stay the same while a backup reads a machine's disks. It is 0 for other work.
+    /// The reason why a disk gets no backup of its own.
+    func obstacle(ofDisk id: VolumeID) -> Message? {
+        guard let volume = state.volumes[id], volume.kind == .disk, volume.state == .ready else { return .backupNeedsReadyDisk }
+        let user = state.storage.machines(having: volume, in: state.machines).first.flatMap { state.machines[$0] }
+        return user.map { .backupDiskHasMachine(volume: volume.name, vm: $0.name) }
+    }
+
+    /// The digest of all that must stay the same while a backup reads its disks. It is 0 for other work.
     func basis(of work: BackupWork) -> UInt64 {
+        if let id = work.disk, obstacle(ofDisk: id) == nil { return state.volumes[id]?.changedAt.number ?? 0 }
         guard let machine = work.machine.flatMap({ state.machines[$0] }) else { return 0 }
         var digest = StateDigest()
         digest.add(machine.placement?.epoch.number ?? machine.epoch.number)

@@ -283,11 +283,11 @@ package struct BackupTable: Hashable, Sendable {
         let shown: [Message] = [.backupsAreLost, .backupsAreDamaged, .backupTargetTakenOver, .backupTargetReadOnly]
         let lasting: Message = shown.contains { $0.code == failure.code } ? .empty : failure
         switch job.work {
-        case .backUp, .savePool:
+        case .backUp, .saveDisk, .savePool:
             if good != nil, job.work.run != nil { target.isExpiryDue = true }
             if let good { target.ledger.add(BackupKey(of: good.backup), at: context.index) }
             if failure.code == Message.backupTargetDamaged.code, !target.isSuspect { target.isCheckDue = true }
-            guard hasSubject else { break }
+            guard hasSubject, job.work.disk == nil else { break }
             let formerDue = self.result(of: job.work.machine, at: job.target)?.due.count ?? 0
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
             guard let plan = job.work.run?.plan, self.result(of: job.work.machine, at: job.target)?.due.count != formerDue else { break }

@@ -98,7 +98,8 @@ enum Authorisation {
         case .machine(_, .snapshot(.advance)): nil
         case .volume(_, .adoptFile): .administer
         case .backup(.backUp(_, nil, _)), .backup(.forget(_, _, .some)): .own
-        case .backup(.begin(let work, _)): if case .check = work { .administer } else { nil }
+        case .backup(.begin(.check, _)), .backup(.begin(.saveDisk, _)): .administer
+        case .backup(.begin): nil
         case .backup(.report): nil
         case .backup: .administer
         case .network(.report): nil

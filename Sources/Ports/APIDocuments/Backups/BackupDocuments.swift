@@ -35,10 +35,11 @@ package struct BackupDocument: APIObject {
         "Backup", "A backup at a target.",
         [
             Field("id", .digest, "The identifier. Requests also accept its first 8 or more digits."),
-            Field("kind", .words(["machine", "pool"]), "`pool` for the description of a pool."),
-            Field("name", "The name of the machine or the pool at the time of the backup."),
+            Field(
+                "kind", .words(["machine", "pool", "disk"]), "`pool` for the description of a pool, `disk` for a disk without a machine."),
+            Field("name", "The name of the machine, the pool or the disk at the time of the backup."),
             Field("vm", "The present name of the machine. Absent if this pool does not have it."),
-            Field("uuid", .uuid, "The UUID of the machine or the pool."),
+            Field("uuid", .uuid, "The UUID of the machine, the pool or the disk."),
             Field("otherPool", "The name of the pool that has made the backup. Absent if this pool has made it."),
             Field("time", .time, "The moment that the disks show."),
             Field("target", .backupName, "The target. Only administrators get it."),
@@ -46,7 +47,7 @@ package struct BackupDocument: APIObject {
             Field("group", "The machine's group at the time of the backup."),
             Field(
                 "consistency", .words(["crash-consistent", "frozen", "powered-off"]),
-                "The state of the guest's file systems. Absent for a pool."),
+                "The state of the guest's file systems. Absent for a pool or a disk."),
             Field("state", .words(["verified", "unverified", "damaged"]), "The last finding of a check, a restore or a restore test."),
             Field("verifiedAt", .time, "The time at which the pool had read all of its data. Absent unless it is `verified`."),
             Field("disks", "The disks."),
@@ -99,6 +100,16 @@ package struct BackUpMachineRequest: APIObject {
         ])
 
     package init() {}
+}
+
+package struct BackUpDiskRequest: APIObject {
+    package var target: String?
+
+    package static let schema = SchemaNotes(
+        "BackUpDisk", "The backup of a disk without a machine.",
+        [Field("target", .backupName, "The target. Default: the first one that the pool owns.")])
+
+    package init(target: String?) { self.target = target }
 }
 
 package struct BackupResultDocument: APIObject {

@@ -23,6 +23,13 @@ package enum BackupAPI {
             isBodyOptional: true, status: 202, problems: [.notFound, .conflict])
     }
 
+    package static var backUpDisk: Endpoint<BackUpDiskRequest, TaskBegunDocument> {
+        Endpoint(
+            .post, "/v1/volumes/{name}/backups", for: .administrator, "Backs up a disk that no virtual machine has.",
+            "For administrators. The backup belongs to no plan, and stays until somebody deletes it.",
+            isBodyOptional: true, status: 202, problems: [.notFound, .conflict])
+    }
+
     package static var deleteBackup: Endpoint<NoBody, DoneDocument> {
         Endpoint(
             .delete, "/v1/backups/{id}", for: .user, "Deletes a backup.",

@@ -74,7 +74,8 @@ package struct TestBackupRequest: APIObject {
 }
 
 package struct RestoreDocument: APIObject {
-    package var vm: String
+    package var vm: String?
+    package var disk: String?
     package var backup: String
     package var task: UInt64?
     package var notes: [String]
@@ -82,13 +83,14 @@ package struct RestoreDocument: APIObject {
     package static let schema = SchemaNotes(
         "Restore", "A restore that has begun.",
         [
-            Field("vm", .machineName, "The machine that is restored or tested, or that gets the disk."),
+            Field("vm", .machineName, "The machine that is restored or tested, or that gets the disk. Absent with `disk`."),
+            Field("disk", .volumeName, "The new disk, if the backup has the kind `disk`."),
             Field("backup", .backupIdentifier, "The identifier of the backup."),
             Field("task", "The task that does the work; absent if the backup has no disks."),
             Field("notes", "The differences between the result and the backup, in sentences."),
         ])
 
-    package init(vm: String, backup: String, task: UInt64?, notes: [String]) {
+    package init(vm: String?, backup: String, task: UInt64?, notes: [String]) {
         self.vm = vm
         self.backup = backup
         self.task = task

@@ -7,7 +7,7 @@ package enum RestoreAPI {
             Nothing is overwritten without `inPlace`. If the machine no longer exists, it comes back with its name, its UUID and its tags. \
             It also gets its MAC addresses, if an administrator restores it. Otherwise, and with `name`, the result is a copy with a new \
             UUID, new MAC addresses and no tags. The machine stays off. Its vm.cfg passes the same checks as a new one, and its disks count \
-            in the quota of its group.
+            in the quota of its group. A backup of the kind `disk` becomes a new disk.
             """,
             isBodyOptional: true, status: 202, problems: [.notFound, .conflict, .badConfiguration])
     }

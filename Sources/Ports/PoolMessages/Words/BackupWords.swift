@@ -50,6 +50,13 @@ enum BackupWords {
         The tags of "{vm}" leave all of its disks out of the backup. => Remove one of the tags that begin with `no-backup.`[: `ovm vm \
         tag rm {vm} KEY`].
         """,
+        .backupNeedsReadyDisk: """
+        Only a disk with the status `ready` can have a backup of its own. => Check the kind and the status of the disk[: `ovm disk ls \
+        --all`].
+        """,
+        .backupDiskHasMachine: """
+        Virtual machine {vm} has the disk "{volume}". => Back up that machine[: `ovm backup run {vm}`].
+        """,
         .backupDiskUnsupported: """
         The disk {device} is neither a raw file nor a device of the server, so the pool cannot back it up. => Detach the disk, or make it \
         a disk of the pool[ with `ovm disk import`].

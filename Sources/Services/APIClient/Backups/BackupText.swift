@@ -24,8 +24,8 @@ package enum BackupText {
             .init("GROUP", isWide: true), .init("DISKS", isWide: true), .init("NOTE"),
         ])
         for backup in list.backups {
-            let isPool = backup.kind == "pool"
-            let note = backup.otherPool.map { "from pool \($0)" } ?? (isPool ? "the pool's description" : backup.vm == nil ? "deleted" : "")
+            let kind = ["pool": "the pool's description", "disk": "a disk"][backup.kind]
+            let note = backup.otherPool.map { "from pool \($0)" } ?? kind ?? (backup.vm == nil ? "deleted" : "")
             let bytes: Int64 = backup.disks.reduce(0) { $0 &+ $1.bytes }
             let verified: String? = backup.verifiedAt.map(QuantityText.time)
             let cells: [String?] = [

@@ -1,7 +1,9 @@
 package import APIDocuments
 
 extension RestoreDocument: NamedDocument {
-    package var names: [String] { [vm] }
+    /// The machine or the disk.
+    package var subject: String { vm ?? disk ?? "" }
+    package var names: [String] { [subject] }
 }
 
 extension RestoreTestDocument: NamedDocument {

@@ -11,6 +11,7 @@ struct BackupHandlers: Handlers {
     static let routes = [
         Route(BackupAPI.listBackups, listBackups),
         Route(BackupAPI.backUpMachine, backUpMachine),
+        Route(BackupAPI.backUpDisk, backUpDisk),
         Route(BackupAPI.deleteBackup, deleteBackup),
         Route(BackupAPI.listBackupStatus, listBackupStatus),
     ]
@@ -47,6 +48,15 @@ struct BackupHandlers: Handlers {
         let target = try wanted.target.map { (text) throws(APIRefusal) in try Self.name(text) }
         let command = BackupCommand.backUp(try References.machine(request), target: target, freezes: wanted.freeze ?? false)
         return try await MachineActionHandlers(api: api).beginTask(.backup(command), request)
+    }
+
+    func backUpDisk(_ request: APIRequest, _ wanted: BackUpDiskRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        let named = try wanted.target.map { (text) throws(APIRefusal) in try Self.name(text) }
+        let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
+        let disk = try state.volume(atPath: request.parameter("name"))
+        let usual = state.backupTargets.first { $0.writeObstacle == nil } ?? state.backupTargets.first
+        guard let target = named ?? usual?.name else { throw APIRefusal(PoolRefusal(.backupConflict, .noBackupTarget)) }
+        return try await MachineActionHandlers(api: api).beginTask(.backup(.begin(.saveDisk(disk.id), target: target)), request)
     }
 
     func deleteBackup(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {

@@ -50,7 +50,7 @@ extension AuditLog {
     private static func fields(of backup: StoredBackup) -> Fields {
         let subject = backup.subject
         return [
-            "backup": backup.id, "backup-of": "\(subject.kind == .pool ? "pool" : "vm")/\(subject.name)",
+            "backup": backup.id, "backup-of": "\(subject.kind == .machine ? "vm" : subject.kind.rawValue)/\(subject.name)",
             "backup-owner": subject.labels["ownerName"], "backup-group": subject.labels["groupName"],
         ]
     }

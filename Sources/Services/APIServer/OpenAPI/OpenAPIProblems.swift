@@ -196,6 +196,7 @@ enum OpenAPIProblems {
         "testBackup": PoolRefusal(.machineStateForbids, .restoreTestRuns(vm: "web01", task: 12)),
         "restorePool": PoolRefusal(.backupTargetFailed, .backupTargetWrongKey),
         "backUpMachine": PoolRefusal(.backupConflict, .noBackupTarget),
+        "backUpDisk": PoolRefusal(.backupConflict, .noBackupTarget),
         "deleteBackup": PoolRefusal(.forceNeeded, .backupIsLast(backup: "4f2a9c1e", name: "web01")),
         "addBackupTarget": PoolRefusal(.backupTargetFailed, .backupTargetWrongKey),
         "changeBackupTarget": PoolRefusal(.backupConflict, .backupTargetIsOther(name: "nas")),

@@ -35,6 +35,7 @@ struct RestoreHandlers: Handlers {
         let caller = try await callers.caller(of: request)
         var source = try await RestoreSource.find(request.parameter("id"), for: request, api)
         source.allowsHoles = wanted.allowHoles == true
+        if source.backup.subject.kind == .disk { return try await restoreDisk(source, wanted, group: group, request) }
         return try await begin(source, in: wanted.repository, confirmed: wanted.confirm, request) { (restore, state) throws(APIRefusal) in
             guard isInPlace else { return try restore.newMachine(named: name, group: group, by: caller) }
             guard let machine = source.namesake(in: state), source.belongs(to: machine, state) else {
@@ -85,6 +86,29 @@ struct RestoreHandlers: Handlers {
         }
     }
 
+    private func restoreDisk(_ source: RestoreSource, _ wanted: RestoreBackupRequest, group: GroupReference?, _ request: APIRequest)
+        async throws(APIRefusal) -> Reply<RestoreDocument>
+    {
+        guard wanted.inPlace != true else { throw Self.withoutMachine(source) }
+        let name = try wanted.name.map { (text) throws(APIRefusal) in try VolumeReading.name(text) }
+        let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
+        let disk = try source.disk(named: name, repository: wanted.repository, group: group, state)
+        let written = try await writes.write(.createVolume(disk), for: request.with(backup: source.backup))
+        let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
+            guard case .task(let id) = written.result, let task = state.task(id) else { throw PoolWrites.deletedSince(written.index) }
+            var document = RestoreDocument(vm: nil, backup: source.backup.id, task: id.number, notes: [])
+            document.disk = task.subjectName
+            return document
+        }
+        return Reply(read.document, read, status: 202, headers: read.document.task.map { [.location(API.showTask.path("\($0)"))] } ?? [])
+    }
+
+    private static func withoutMachine(_ source: RestoreSource) -> APIRefusal {
+        APIRefusal(
+            .conflict, cause: "The backup \(source.shortName) has a disk without a virtual machine.",
+            remedy: "Restore it as a new disk: `ovm backup restore \(source.shortName)`.")
+    }
+
     private func machine(_ name: String, _ request: APIRequest) async throws(APIRefusal) -> VirtualMachine {
         try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }.document
     }
@@ -93,6 +117,7 @@ struct RestoreHandlers: Handlers {
         _ source: RestoreSource, in repository: String?, confirmed: [String]? = nil, _ request: APIRequest,
         _ command: (inout MachineRestore, PoolView) throws(APIRefusal) -> PoolCommand
     ) async throws(APIRefusal) -> Reply<RestoreDocument> {
+        guard source.backup.subject.kind == .machine else { throw Self.withoutMachine(source) }
         let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
         let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
         var restore = try MachineRestore(source, saved, repository: repository, state, api.review)

@@ -9,7 +9,7 @@ import Restores
 extension RestoreSource {
     static func find(_ identifier: String, for request: APIRequest, _ api: PoolAPI) async throws(APIRefusal) -> RestoreSource {
         let source = RestoreSource(try await BackupHandlers(api: api).find(identifier, request))
-        guard source.backup.subject.kind == .machine else {
+        guard source.backup.subject.kind != .pool else {
             throw APIRefusal(
                 .conflict, cause: "The backup \(source.shortName) describes a pool, and not a virtual machine.",
                 remedy: "Choose the backup of a machine. `ovm pool restore` restores a pool.")

@@ -30,9 +30,11 @@ struct BackupCommands: AsyncParsableCommand {
 
                   ovm backup run web01
                   ovm backup run db01 --freeze --to offsite
+                  ovm backup run --disk archive
                 """)
 
         @Argument(help: "The virtual machine.", completion: .machineNames) var name: String
+        @Flag(help: "For administrators: the name is that of a disk without a machine.") var disk = false
         @Option(
             help: ArgumentHelp("For administrators: the target. Default: that of the machine's plan, or the first.", valueName: "target"))
         var to: String?
@@ -41,8 +43,16 @@ struct BackupCommands: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
 
+        func validate() throws {
+            guard !disk || !freeze else { throw ValidationError("A disk without a machine has no guest. Omit --freeze.") }
+        }
+
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
+                if disk {
+                    let begun = try await client.call(BackupAPI.backUpDisk, name, body: BackUpDiskRequest(target: to))
+                    return try await wait.follow(begun.task, client, console)
+                }
                 var request = BackUpMachineRequest()
                 (request.target, request.freeze) = (to, freeze)
                 try await wait.follow(client.call(BackupAPI.backUpMachine, name, body: request).task, client, console)

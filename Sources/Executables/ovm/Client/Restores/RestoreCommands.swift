@@ -35,7 +35,8 @@ private struct Restoring {
             let restore = try await begin(client)
             for note in restore.notes { Console.note(TextTable.printable("Note: \(note)") + "\n") }
             if wait.noWait, let task = restore.task {
-                return try console.confirm(restore, "Task \(task) has begun for \(restore.vm). To follow it, run `ovm task watch \(task)`.")
+                return try console.confirm(
+                    restore, "Task \(task) has begun for \(restore.subject). To follow it, run `ovm task watch \(task)`.")
             }
             var cause = ""
             if let task = restore.task { cause = try await client.finish(task).wholeCause ?? "" }
@@ -63,6 +64,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
 
             With --in-place, the machine itself gets the disks and the vm.cfg of the backup. It must be off. It changes only when all \
             disks are complete. The bin then keeps its former disks for a day.
+
+            The backup of a disk without a machine becomes a new disk.
 
               ovm backup restore 3f2a9c1e
               ovm backup restore 3f2a9c1e --as web01-monday
@@ -99,7 +102,8 @@ struct BackupRestoreCommand: AsyncParsableCommand {
         try await Restoring(options: options, reason: reason, wait: wait).run { client in
             try await client.call(RestoreAPI.restoreBackup, id, body: request)
         } sentence: { restore, cause in
-            "\(inPlace ? cause : "\(restore.vm) was restored.") To start it, run `ovm vm start \(restore.vm)`."
+            guard restore.disk == nil else { return cause }
+            return "\(inPlace ? cause : "\(restore.subject) was restored.") To start it, run `ovm vm start \(restore.subject)`."
         }
     }
 }
@@ -174,7 +178,7 @@ struct BackupTestCommand: AsyncParsableCommand {
         try await Restoring(options: options, reason: reason, wait: wait).run { client in
             try await client.call(RestoreAPI.testBackup, machine, body: request)
         } sentence: { restore, _ in
-            "The backup \(restore.backup.prefix(8)) of \(restore.vm) has passed its test."
+            "The backup \(restore.backup.prefix(8)) of \(restore.subject) has passed its test."
         }
     }
 }
