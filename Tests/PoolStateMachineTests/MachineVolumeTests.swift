@@ -253,6 +253,19 @@ struct MachineVolumeTests {
 
     // MARK: Deletion and owners
 
+    @Test("a disk goes to the bin only after an earlier task has emptied it")
+    func waitsForBin() throws {
+        var pool = try StorageScene()
+        let disk = try pool.makeVolume("data")
+        let emptying = try pool.scene.task(pool.scene.apply(.repository(.numbered(pool.main), .emptyBin)))
+        let deletion = try pool.scene.task(pool.scene.apply(.volume(.numbered(disk.id), .delete)))
+        #expect(pool.scene.state.tasks[deletion]?.state == .waiting)
+
+        pool.scene.report(emptying, .done(StorageFindings()))
+
+        #expect(pool.scene.state.storageJobs[deletion]?.server == PoolScene.one)
+    }
+
     @Test("a machine is deleted with its own disks; ISO files and attached disks stay")
     func deletesWithDisks() throws {
         var pool = try StorageScene()

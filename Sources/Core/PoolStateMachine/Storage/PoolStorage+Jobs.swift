@@ -45,6 +45,8 @@ extension PoolStorage {
         let host: ServerID?
         /// Whether a server needs no role, and may be in maintenance. An evacuated server deletes the former disks of its machines.
         var isCleanup = false
+        /// An earlier task that empties the bin. A deletion waits for it, or a late attempt would purge this disk too.
+        var awaited: TaskID?
     }
 
     private func needs(of job: StorageJob, _ pool: StorageSurroundings) -> JobNeeds {
@@ -68,12 +70,15 @@ extension PoolStorage {
             case .make(_, .savedState), .restoreMemory: snapshots[working: job.id]?.savedStateOfJob?.server
             default: job.isSnapshot ? DiskUse(pool.machines, self).writers(ofOriginals: job.subjects).first?.placement?.server : nil
             }
-        return JobNeeds(
+        var needs = JobNeeds(
             repositories: ids.compactMap { repositories[$0] }, onlyServer: job.onlyServer, isPreparation: isPreparation, host: host)
+        if job.isDeletion, let id = ids.first, let task = content.jobs.emptyingBin(of: id), task < job.id { needs.awaited = task }
+        return needs
     }
 
     /// The servers that can do a job now, by number.
     private func servers(meeting needs: JobNeeds, _ pool: StorageSurroundings) -> [Server] {
+        guard needs.awaited == nil else { return [] }
         let able = pool.servers.active.filter { server in
             let isOnDuty = needs.isCleanup ? !server.isWitness : server.roles.contains(.utility) && !server.isInMaintenance
             let isWorker = needs.host.map { $0 == server.id } ?? isOnDuty
@@ -131,6 +136,7 @@ extension PoolStorage {
             return .storageTaskInterrupted(
                 server: server.name, object: object, remedy: pool.servers.directory[server.id].remedyOfInterruption)
         }
+        if let task = needs(of: job, pool).awaited { return .deletionWaitsForBin(task: task) }
         if let only = job.onlyServer ?? needs(of: job, pool).host { return .waitingForServer(server: pool.servers.directory[only].name) }
         let workers = pool.servers.active.filter { $0.roles.contains(.utility) }
         if workers.allSatisfy({ $0.isInMaintenance || !$0.isSessionOpen }), let first = workers.filter(\.isInMaintenance).map(\.name).min()

@@ -39,6 +39,7 @@ extension PoolStorage {
             return assign(next, to: job.server, pool, &context)
         }
         change { $0.jobs.remove(job.id) }
+        if case .emptyBin = job.subject { assignWaitingJobs(pool, &context) }
         if context.tasks[job.id]?.kind == .export {
             endExport(job.id, pool, &context)
         } else {

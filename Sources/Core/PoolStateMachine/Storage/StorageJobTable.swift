@@ -8,17 +8,21 @@ struct StorageJobTable: Sendable {
     private var waiting: Set<TaskID> = []
     /// By the volumes from which content is copied, also in later steps.
     private var readers: [VolumeID: Set<TaskID>] = [:]
+    /// The jobs that empty the bin of each repository.
+    private var emptying: [RepositoryID: Set<TaskID>] = [:]
 
     func on(_ server: ServerID) -> [TaskID] { (byServer[server] ?? []).sorted() }
     func count(on server: ServerID) -> Int { byServer[server]?.count ?? 0 }
     var unassigned: [TaskID] { waiting.sorted() }
     func reading(_ volume: VolumeID) -> TaskID? { readers[volume]?.min() }
+    func emptyingBin(of repository: RepositoryID) -> TaskID? { emptying[repository]?.min() }
 
     mutating func store(_ job: StorageJob) {
         remove(job.id)
         all[job.id] = job
         if let server = job.server { byServer[server, default: []].insert(job.id) } else { waiting.insert(job.id) }
         for source in job.sources { readers[source, default: []].insert(job.id) }
+        if case .emptyBin(let repository) = job.subject { emptying[repository, default: []].insert(job.id) }
     }
 
     mutating func remove(_ id: TaskID) {
@@ -26,11 +30,12 @@ struct StorageJobTable: Sendable {
         waiting.remove(id)
         if let server = job.server { byServer.remove(id, at: server) }
         for source in job.sources { readers.remove(id, at: source) }
+        if case .emptyBin(let repository) = job.subject { emptying.remove(id, at: repository) }
     }
 
     /// The first index that differs from the other table's, as a sentence. For tests and simulation.
     func difference(from other: StorageJobTable) -> String? {
-        byServer == other.byServer && waiting == other.waiting && readers == other.readers
+        byServer == other.byServer && waiting == other.waiting && readers == other.readers && emptying == other.emptying
             ? nil : "The lookup tables for storage jobs do not match the jobs."
     }
 }

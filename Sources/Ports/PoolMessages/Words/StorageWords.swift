@@ -102,6 +102,9 @@ enum StorageWords {
         status.]{@server-ls}
         """,
         .onlyDisksResize: "{kind:noun:capital} \"{volume}\" cannot be resized. => Only disks of virtual machines can be resized.",
+        .deletionWaitsForBin: """
+        The deletion waits for task {task}, which empties the bin.
+        """,
         .originalInUse: """
         {vm?Virtual machine {vm}|Another user's virtual machine} is using {kind:noun} "{volume}", so the disk cannot be copied now. => \
         {vm?Stop the virtual machine first[: `ovm vm stop {vm}`].{@vm-stop {vm}}|Ask someone with the role `manager` to stop that virtual \
