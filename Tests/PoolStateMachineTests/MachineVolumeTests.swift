@@ -197,7 +197,7 @@ struct MachineVolumeTests {
         #expect(Set([source, target]) == [PoolScene.one, PoolScene.two])
     }
 
-    @Test("a disk in use is copied only if the storage can clone it, and a machine does not start while its disk is copied")
+    @Test("a disk in use is copied at one moment and only within its repository, and a machine does not start while its disk is copied")
     func copiesDisksAtRest() throws {
         var pool = try StorageScene()
         try pool.makeVolume("data")
@@ -218,7 +218,13 @@ struct MachineVolumeTests {
         let clone = try pool.scene.task(pool.scene.apply(try copy("clone")))
         pool.scene.report(clone, .done(StorageFindings(size: Mebibytes(1_000))))
         pool.see(by: PoolScene.one, canClone: false)
-        let spoiled = pool.scene.apply(try copy("spoiled"))
+        let slow = try pool.scene.task(pool.scene.apply(try copy("slow")))
+        #expect(pool.scene.state.storageJobs[slow]?.isSnapshot == true)
+        pool.scene.report(slow, .done(StorageFindings(size: Mebibytes(1_000))))
+        let added = try pool.scene.task(pool.scene.apply(.addRepository(try StorageScene.repository("far", at: "/far", identity: 2))))
+        pool.scene.report(added, .done(StorageFindings(identity: UniqueIdentifier(high: 400, low: 2))))
+        let far = try StorageScene.volume("spoiled", .copy(of: try StorageScene.reference("data"), size: nil), in: "far")
+        let spoiled = pool.scene.apply(.createVolume(far))
         pool.scene.observe(machine.id, .stopped(.poweredOffItself, cause: .foreign("It ended.")))
         let task = try pool.scene.task(pool.scene.apply(try copy("copy")))
         let early = pool.scene.apply(.startMachine(machine.id))

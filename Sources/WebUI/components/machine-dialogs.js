@@ -3,29 +3,13 @@ import { html, useState } from "../base/preact.js";
 import { act, allows, setLock } from "../base/actions.js";
 import { part, request, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
-import { arrival, usePool } from "../base/pool.js";
+import { arrival } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { ReasonField } from "./confirmation.js";
 import { Check, Field, FormDialog } from "./dialog.js";
 import { NetworkFields, interfacesWish, keepNotes, networksWish } from "./guest-fields.js";
-import { Notes } from "./network-parts.js";
 import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
-
-/**
- * The pool copies a disk that is in use only if the copy is ready at once.
- * @param {{ machine: API.Machine }} props
- */
-function WhileOn({ machine }) {
-  const view = usePool();
-  const disks = view.list("volumes").filter(({ kind, machines }) => kind === "disk" && machines.includes(machine.name));
-  const slow = disks.find(({ repository }) => view.named("repositories", repository)?.canClone === false);
-  if (!slow) return html`
-    <p>The machine is on, so the clone boots as after a power cut. That works only within a repository that has instant copies.</p>
-  `;
-  const cause = `The machine is on, and repository ${slow.repository} cannot copy a disk that is in use.`;
-  return html`<${Notes} notes=${[`${cause} Stop the machine first, or take a snapshot and clone that.`]} />`;
-}
 
 /**
  * `snapshot`: the name of the snapshot to clone. Without it, the clone gets the present state.
@@ -46,7 +30,7 @@ export function CloneDialog({ machine, snapshot, children, onClose }) {
   const title = snapshot ? `Clone snapshot ${snapshot}` : `Clone ${machine.name}`;
   return html`
     <${FormDialog} title=${title} action="Clone" onSubmit=${clone} onClose=${onClose}>
-      ${!snapshot && machine.server && html`<${WhileOn} machine=${machine} />`}
+      ${!snapshot && machine.server && html`<p>The machine is on, so the clone boots as after a power cut. That works only within the repository of each disk.</p>`}
       <${Field} label="Name" name="name" required data-focus help="The clone gets its own addresses. cloud-init sets them in the guest." />
       <${GroupField} value=${guest.group} onChange=${(event) => change({ group: event.target.value })} />
       <${RepositoryField} standard="As for the original" />

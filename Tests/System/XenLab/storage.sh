@@ -99,10 +99,7 @@ lives() {
   step "$name: attached, and the guest writes" "pool vm disk attach guest $name-b; rests guest; writes $name; seen 48; pool vm show guest | grep -i disk"
   step "$name: Domain-0 caches no write" "is_uncached $name"
   step "$name: no second writer through a link" "has_one_writer $name"
-  step "$name: cloned while the guest runs" "
-    if $clones; then pool disk clone $name-b $name-c; begins $name-c $name
-    elif pool disk clone $name-b $name-c; then exit 1
-    else cat \"\$work/words\"; fi"
+  step "$name: cloned while the guest runs" "pool disk clone $name-b $name-c; begins $name-c $name"
   step "$name: larger while the guest runs" "pool disk resize $name-b --size 64M; until_true $PATIENCE 'writes $name-again; seen 64'"
   step "$name: detached, with the guest's data" "pool vm disk detach guest xvda; rests guest; begins $name-b $name-again; begins $name-a original"
   step "$name: deleted" "pool disk rm \$(pool disk ls --repository $name -o name); [ -z \"\$(pool disk ls --repository $name -o name)\" ]

@@ -46,6 +46,7 @@ extension Message {
     package static let noUtilityServer = Message(code: "no-utility-server")
     package static let onlyDisksResize = Message(code: "only-disks-resize")
     package static let deletionWaitsForBin = Message(code: "deletion-waits-for-bin")
+    package static let copyLostServer = Message(code: "copy-lost-server")
     package static let originalInUse = Message(code: "original-in-use")
     package static let originalMigrates = Message(code: "original-migrates")
     package static let outdatedStorageReport = Message(code: "outdated-storage-report")

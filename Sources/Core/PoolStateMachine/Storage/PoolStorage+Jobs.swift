@@ -21,11 +21,23 @@ extension PoolStorage {
                 id: context.newTask, kind: kind, subject: subject, subjectName: name, owners: owners, principal: context.principal,
                 startedAt: context.time, state: .waiting, cause: .empty, changedAt: context.index))
         var job = StorageJob(id: context.newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
-        job.isSnapshot = DiskUse(pool.machines, self).writers(ofOriginals: steps).count > 1
+        job.isSnapshot = needsOneMoment(steps, pool)
         if kind == .export { job.isSnapshot = true }
         // A browser can send a file only to the server that has the page. That server has also received this command.
         if case .make(_, .upload) = first { assign(job, to: context.receiver, pool, &context) } else { assign(job, pool, &context) }
         return .task(context.newTask)
+    }
+
+    /// Whether a guest must be held for these copies: it writes to several originals, or to one that the storage cannot clone.
+    func needsOneMoment(_ steps: [StorageJobSubject], _ pool: StorageSurroundings) -> Bool {
+        let written = steps.filter { $0.source.flatMap(DiskUse(pool.machines, self).writer) != nil }
+        guard written.count == 1, case .make(_, .copy(.numbered(let original), _)) = written[0] else { return written.count > 1 }
+        return !canClone(original, pool)
+    }
+
+    private func canClone(_ original: VolumeID, _ pool: StorageSurroundings) -> Bool {
+        let repository = volumes[original].flatMap { repositories[$0.repository] }
+        return repository.flatMap { RepositoryRoom(self, pool.servers).space(of: $0) }?.canClone == true
     }
 
     func requireRoomForJob() throws(Refused) {
@@ -173,6 +185,9 @@ extension PoolStorage {
                 task.machine.flatMap({ pool.machines[$0] })?.waitsForStart == true
             {
                 (job.isCancelled, job.failure) = (true, job.isCancelled ? nil : .exportLostServer)
+            } else if job.isSnapshot, !job.isCancelled, delaysStart(job, pool) {
+                job.isCancelled = true
+                job.failure = .copyLostServer
             }
             assign(job, pool, &context)
         }
@@ -184,6 +199,16 @@ extension PoolStorage {
         for job in jobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
             giveUp(
                 job, .serverRemovedBeforePreparing(server: pool.servers.directory[server].name), pool, &context)
+        }
+    }
+
+    /// Whether the job makes a full copy of a disk whose machine waits for its start. Snapshots and exports have their own rules.
+    private func delaysStart(_ job: StorageJob, _ pool: StorageSurroundings) -> Bool {
+        job.subjects.contains { step in
+            guard case .make(let id, .copy(.numbered(let source), _)) = step, let original = volumes[source],
+                let kind = volumes[id]?.kind, kind == .disk || kind == .templateDisk, !canClone(source, pool)
+            else { return false }
+            return machines(having: original, in: pool.machines).contains { pool.machines[$0]?.waitsForStart == true }
         }
     }
 

@@ -109,8 +109,8 @@ extension VolumePlanner {
         try state.storage.check(wanted, of: definition.name)
         // A clone takes no space before it is written to.
         let isClone = original.repository == repository.id && state.space(of: repository)?.canClone ?? false
-        // The server of a snapshot copies from a temporary image of one moment.
-        if !isClone, definition.kind != .snapshot { try requireUnwritten(original) }
+        // Within a repository, the server of a running machine copies from a temporary image of one moment.
+        if original.repository != repository.id, definition.kind != .snapshot { try requireUnwritten(original) }
         return PlannedContent(
             origin: .copy(of: .numbered(original.id), size: wanted), size: wanted, space: isClone ? .zero : Mebibytes(1))
     }

@@ -123,8 +123,9 @@ struct VolumePlanner {
         try state.checkQuota(of: owners.group, for: planned.reduce(.zero) { $0 + $1.volume.size })
         try RepositoryRoom(state.storage, state.serverTable).require(
             planned.map { ($0.volume.repository, $0.volume.size, $0.volume.reserved) })
-        let writers = DiskUse(state.machines, state.storage).writers(ofOriginals: planned.map { .make($0.volume.id, $0.origin) })
-        if writers.count > 1, let task = writers.first(where: { $0.migration != nil })?.task {
+        let steps: [StorageJobSubject] = planned.map { .make($0.volume.id, $0.origin) }
+        let writers = DiskUse(state.machines, state.storage).writers(ofOriginals: steps)
+        if state.storage.needsOneMoment(steps, state.surroundings), let task = writers.first(where: { $0.migration != nil })?.task {
             throw Refused(.volumeInUse, .originalMigrates(task: task))
         }
         return planned

@@ -105,8 +105,12 @@ enum StorageWords {
         .deletionWaitsForBin: """
         The deletion waits for task {task}, which empties the bin.
         """,
+        .copyLostServer: """
+        The copy was given up, because the server of the running original was lost. => Delete the unfinished copy, and try again.
+        """,
         .originalInUse: """
-        {vm?Virtual machine {vm}|Another user's virtual machine} is using {kind:noun} "{volume}", so the disk cannot be copied now. => \
+        {vm?Virtual machine {vm}|Another user's virtual machine} is using {kind:noun} "{volume}", so the disk cannot be copied to \
+        another repository now. => \
         {vm?Stop the virtual machine first[: `ovm vm stop {vm}`].{@vm-stop {vm}}|Ask someone with the role `manager` to stop that virtual \
         machine.}
         """,

@@ -181,7 +181,7 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "clone", abstract: "Copy a virtual machine with its disks.",
         discussion: """
-            You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
+            You can clone a running virtual machine only within the repositories of its disks. For another repository, stop the \
             original first. A clone of a running virtual machine boots as it would after a power cut.
 
             The clone gets new MAC addresses, and its own addresses from the ranges of its networks. It gets a copy of the firewall and of \

@@ -51,7 +51,8 @@ struct DiskCommand: AsyncParsableCommand {
                 instant copy works even while the disk is in use. In that case, the copy is like a disk after a power cut \
                 (crash-consistent).
 
-                On other storage, or between two repositories, all data is copied. First stop any virtual machine that writes to the disk.
+                On other storage, or between two repositories, all data is copied. Between two repositories, first stop any \
+                virtual machine that writes to the disk.
 
                   ovm disk clone data data-test
                   ovm disk clone data data-new --size 80G
