@@ -139,4 +139,21 @@ struct ExportTests {
         let managed = try export(of: "web0", by: PoolScene.root)
         _ = try pool.scene.task(managed)
     }
+
+    @Test("the master deletes an export and a package after a week, but not the export of a deleted machine")
+    mutating func expires() throws {
+        let machine = try makeMachine()
+        _ = try export()
+        for _ in 0..<2 { finishAll() }
+        let upload = try pool.makeVolume("left", .upload(bytes: 3, nil), kind: .package, size: 1, by: sara)
+        let deletion = PoolCommand.volume(.numbered(upload.id), .delete)
+        let later = upload.createdAt + .seconds(7 * 86_400)
+
+        expectRefused(pool.scene.apply(deletion, by: .master(PoolScene.one)), .notAllowed)
+        #expect(FileExpiry(pool.scene.state, at: later).commands.count == 2)
+        pool.scene.apply(.deleteMachine(machine))
+        #expect(FileExpiry(pool.scene.state, at: later).commands == [deletion])
+        let outcome = pool.scene.apply(PoolEntry(command: deletion, principal: .master(PoolScene.one), proposedAt: later))
+        _ = try pool.scene.task(outcome)
+    }
 }

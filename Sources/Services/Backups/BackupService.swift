@@ -38,6 +38,7 @@ package actor BackupService: BackupPort {
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { await self.catalog.run { _ = await self.commit($0, about: $1) } }
+            group.addTask { await self.expireFiles() }
             var worked = Duration.zero
             while true {
                 // A large pool needs longer for a look at all machines, and gets longer pauses.
@@ -50,6 +51,16 @@ package actor BackupService: BackupPort {
     private func read() async -> (state: PoolState, context: AnswerContext)? {
         guard case .value(let state, let context)? = await pool?.read(.stale, { state, _ in state }) else { return nil }
         return (state, context)
+    }
+
+    private func expireFiles() async {
+        while true {
+            do { try await Task.sleep(for: .seconds(60)) } catch { return }
+            guard let (state, context) = await read(), context.mastership.isMaster, !context.isStopping else { continue }
+            for command in FileExpiry(state, at: clock.now().wall).commands {
+                _ = await pool?.write(command, principal: .master(server), reason: "", idempotency: nil, expected: nil)
+            }
+        }
     }
 
     private func proposeDue() async {

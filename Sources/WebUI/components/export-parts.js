@@ -74,7 +74,7 @@ export function Exports({ view, machine }) {
   return html`
     <${Card} title="Exports">
       <${ProblemBox} title="The last export failed" problem=${failure} />
-      ${files.length > 0 && html`<p class="note">An export uses space in its repository until you delete it.</p>`}
+      ${files.length > 0 && html`<p class="note">An export uses space in its repository until you delete it. It expires after 7 days, unless its machine is gone.</p>`}
       <ul class="devices alerts">
         ${files.map((file) => {
           const task = file.status === "making" ? view.tasks.get(file.export.task) : undefined;

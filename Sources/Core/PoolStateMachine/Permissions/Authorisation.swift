@@ -79,6 +79,8 @@ enum Authorisation {
             // An administrator may have named a place meanwhile, or a server may have failed.
             case .changeSettings: return entry.command == SlotCensus.move && SlotCensus(of: state).destination(in: state) != nil
             case .backup(.runPlan), .backup(.begin): return true
+            case .volume(.numbered(let id), .delete):
+                return state.volumes[id].map(FileExpiry(state, at: entry.proposedAt).hasExpired) ?? false
             case .maintain(.advance), .maintain(.giveUp): return true
             case .machine(.numbered, .snapshot(.advance)): return true
             case .maintain(.balance): return state.settings.capacity.isBalanceAutomatic
