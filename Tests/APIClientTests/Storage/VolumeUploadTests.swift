@@ -102,6 +102,7 @@ struct VolumeUploadTests {
             }
 
             #expect(volume.status == "ready" && sent == 600_000)
+            #expect(server.heard.filter { $0.method == .DELETE }.map(\.path) == ["/v1/volumes/debian"])
             #expect(error?.message.contains("`ovm iso rm debian`") == true, "\(error?.message ?? "")")
         }
     }

@@ -35,14 +35,16 @@ package struct VolumeUpload: Sendable {
     package func run(_ report: (Step) -> Void) async throws(ClientError) -> VolumeDocument {
         var lastSuccess = ContinuousClock.now
         var arrived: Int64 = 0
+        var hasSent = false
         var pause = rhythm.firstPause
         while true {
             do {
                 let present = try await client.volume(volume)
-                guard present.status == "making" else { return try await checked(present, report) }
+                guard present.status == "making" else { return try await checked(present, hasSent: hasSent, report) }
                 try await advance(present, isSent: arrived == file.length) { step in
                     if case .sending(let count) = step {
                         arrived = count
+                        if count < file.length { hasSent = true }
                         lastSuccess = .now
                         pause = rhythm.firstPause
                     }
@@ -92,10 +94,20 @@ package struct VolumeUpload: Sendable {
     }
 
     /// Compares a complete volume with the file. They differ if the file has changed in between, or if another file has the same name.
-    private func checked(_ volume: VolumeDocument, _ report: (Step) -> Void) async throws -> VolumeDocument {
+    ///
+    /// - Parameter hasSent: whether this command has sent a part of the volume. A different volume is then a mixture of two files.
+    private func checked(_ volume: VolumeDocument, hasSent: Bool, _ report: (Step) -> Void) async throws -> VolumeDocument {
         guard volume.status == "ready", let digest = volume.sha256 else { return volume }
         try await compare(until: file.length, report)
         guard await file.digest?.hexadecimal != digest else { return volume }
+        if hasSent {
+            var advice = "The pool deletes it. To upload the whole file, repeat the command."
+            do { _ = try await client.deleteVolume(volume.name) } catch {
+                advice = "Delete it with `\(VolumeText.deletion(of: volume))`, then repeat the command."
+            }
+            throw ClientError.badRequest(
+                cause: "The upload of \"\(volume.name)\" began with another file, so its content is mixed. \(advice)")
+        }
         throw ClientError.badRequest(
             cause: """
                 The pool already has a different file named "\(volume.name)" (SHA-256 \(digest)). Delete the file in the pool with \
