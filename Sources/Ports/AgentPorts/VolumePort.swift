@@ -145,6 +145,8 @@ package struct StoredFile: Hashable, Sendable {
     package var label: VolumeLabel?
     /// Nil unless the file has no note, and begins like a disk image that is not raw.
     package var format: PackageMember.Format?
+    /// Whether the file has no note, and is shorter than its partition table or its file system.
+    package var isCut = false
 
     package init(file: String, bytes: Int64, allocatedBytes: Int64, changed: PoolTime) {
         self.file = file

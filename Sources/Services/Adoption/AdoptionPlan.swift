@@ -59,6 +59,8 @@ package struct AdoptionPlan: Sendable {
     private var volumePaths: Set<String> = []
     /// The steps that are tried again after all others. Another object may bring the disk that they lack.
     private var postponed: Set<Int> = []
+    /// The files of this repository that have lost their end.
+    private var cut: Set<String> = []
 
     package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
         commands = OracleCommands(repository: repository.id, group: group, review: review)
@@ -82,17 +84,27 @@ package struct AdoptionPlan: Sendable {
         let isImage = file.file.lowercased().hasSuffix(".iso")
         var present = OracleRepository.Present(of: repository, state)
         add(present.volume(.init(path: file.file, bytes: file.bytes)), isImage ? .iso : .disk, isImage ? .iso : .disk)
+        if file.isCut { steps[steps.count - 1].document.notes.append("\(file.file) is shorter than its partitions or its file system.") }
     }
 
     /// Adds everything that a pool or Oracle VM has made.
     package mutating func add(_ content: Content, _ mappings: [NetworkMappingRequest], _ state: PoolView) throws(APIRefusal) {
         let survey = content.survey
         for file in survey.files where file.label != nil { leaveOutIfBlocked(file, state) }
+        var ofSnapshots: Set<String> = []
+        for file in survey.files {
+            let values = Description(text: content.descriptions[Description.name(of: .volume, file: file.file)] ?? "").values
+            let described = values[.size].flatMap { Int64($0) } ?? 0
+            if file.isCut || (file.bytes - 1) >> 20 + 1 < described { cut.insert(file.file) }
+            if values[.kind] == VolumeKind.snapshot.rawValue { ofSnapshots.insert(file.file) }
+        }
         // A description is newer than the vm.cfg that Oracle VM has left.
         var present = OracleRepository.Present(of: repository, state)
         for object in DescribedObject.all(in: repository, survey.files, content.descriptions, for: group, state, &present) {
             add(object.word, object.source, object.name, .described(object))
             steps[steps.count - 1].document.notes += object.notes
+            guard ofSnapshots.contains(object.source) else { continue }
+            steps[steps.count - 1].document.notes.append("\(object.name) was a part of a snapshot, and comes back as an ordinary disk.")
         }
         let described = steps.count
         let stores = content.oracle.map { $0.store(with: $0.repository.id == repository.id ? present : .init(of: $0.repository, state)) }
@@ -224,6 +236,7 @@ package struct AdoptionPlan: Sendable {
         guard let wish = steps[step].wish, steps[step].document.status == AdoptionStatusWord.new.rawValue else { return nil }
         do throws(APIRefusal) {
             let command = try command(for: wish)
+            try requireWhole(command.newVolumes)
             let source: RepositoryID? = if case .described = wish { repository.id } else { nil }
             let review = try ReturnReview(command, state, commands.review, besides: volumePaths, describedIn: source)
             guard let refusal = review.refusal(unlessAmong: confirmed) else { return command }
@@ -232,6 +245,15 @@ package struct AdoptionPlan: Sendable {
             refused(step, by: error)
         }
         return nil
+    }
+
+    private func requireWhole(_ volumes: [VolumeDefinition]) throws(APIRefusal) {
+        for volume in volumes where volume.repository == .numbered(repository.id) || volume.repository == .named(repository.name) {
+            guard case .adopted(let file) = volume.origin, cut.contains(file) else { continue }
+            throw APIRefusal(
+                .conflict, cause: "The file \(APIRefusal.shown(file)) is shorter than its disk was.",
+                remedy: "Copy the whole file, or accept it with `ovm storage adopt \(repository.name) --file PATH`. Then adopt again.")
+        }
     }
 
     /// Leaves out the objects that an adoption would leave out. This is for a dry run.

@@ -11,6 +11,8 @@ struct Description: Hashable, Sendable {
         case places
         /// Of a volume: its path within the repository, and `VolumeKind`.
         case file, kind
+        /// Of a volume: its size in MiB, rounded up.
+        case size
         /// The name of the description of the machine or template that a volume was made with.
         case parent
         case approved

@@ -88,6 +88,16 @@ struct AdoptionRouteTests {
         #expect(report.objects.count { $0.status == "adopted" } == 4)
     }
 
+    @Test("a machine with half a disk is left out")
+    func refusesCutDisk() async throws {
+        let storage = try await Self.scene()
+        storage.volumes.cut("running_pool/12_web01/System.img")
+
+        let report = try await Self.adopt(storage)
+
+        #expect(Self.results(report).contains("vm web01 left-out"))
+    }
+
     @Test("only an administrator adopts, and a server that does not see the repository names one that does")
     func authorises() async throws {
         let storage = try await Self.scene()

@@ -28,6 +28,11 @@ final class FakeVolumes: VolumePort {
         add(file, bytes: Int64(text.utf8.count))
         state.withLock { $0.texts[file] = text }
     }
+    func cut(_ file: String) {
+        state.withLock { state in
+            for index in state.files.indices where state.files[index].file == file { state.files[index].isCut = true }
+        }
+    }
     func content(of job: TaskID) -> [UInt8] { state.withLock { $0.uploads[job] ?? [] } }
     func lose(_ file: String) { state.withLock { _ = $0.lost.insert(file) } }
     /// The sizes of the parts that were stored, in order.

@@ -2,7 +2,10 @@ import AgentPorts
 import PoolModel
 
 /// Recognises raw data. Any file could be a raw disk, so only its content shows whether somebody has chosen the right one, and all of it.
-enum RawContent {
+package enum RawContent {
+    /// The bytes at the beginning of a disk that state its size.
+    package static let startBytes = 4_608
+
     /// Content whose size is not checked: Btrfs, LVM, LUKS, Linux RAID, exFAT, SquashFS, Oracle ASM, OCFS2.
     private static let signatures: [(bytes: [UInt8], offset: Int64)] =
         [
@@ -26,8 +29,12 @@ enum RawContent {
 
     /// The size in bytes that a partition table or a file system needs. A product of foreign numbers may be too large for an integer.
     private static func statedSize(of data: ForeignBytes) throws(VolumeError) -> Double? {
-        var start = try data.bytes(at: 0, most: 4_608)
-        start += [UInt8](repeating: 0, count: 4_608 - start.count)
+        statedSize(beginningWith: try data.bytes(at: 0, most: startBytes))
+    }
+
+    /// The same for the first `startBytes` of a disk. Nil for unknown data.
+    package static func statedSize(beginningWith bytes: [UInt8]) -> Double? {
+        let start = bytes + [UInt8](repeating: 0, count: max(0, startBytes - bytes.count))
         let (little, big) = (Fields(bytes: start, order: .little), Fields(bytes: start, order: .big))
         func has(_ text: String, at offset: Int) -> Bool { start[offset...].starts(with: text.utf8) }
         func short(_ offset: Int) -> Double { Double(little.number(at: offset, as: UInt16.self)) }

@@ -1,4 +1,5 @@
 import AgentPorts
+import DiskImages
 import Glibc
 import PoolModel
 
@@ -28,7 +29,11 @@ extension FolderEngine {
                 var file = StoredFile(
                     file: prefix + name, bytes: status.bytes, allocatedBytes: status.allocatedBytes, changed: status.modified)
                 file.label = try Location(folder: folder, name: name).note()?.label
-                if file.label == nil { file.format = Self.format(of: name, in: folder) }
+                if file.label == nil {
+                    let start = Self.start(of: name, in: folder)
+                    file.format = PackageMember.Format(beginningWith: start)
+                    file.isCut = file.format == nil && RawContent.statedSize(beginningWith: start) ?? 0 > Double(status.bytes)
+                }
                 survey.files.append(file)
             } else if status.isFolder, VolumeFile.isAllowed(name), depth < Self.deepest {
                 let inner: OpenFolder?
@@ -48,9 +53,8 @@ extension FolderEngine {
         }
     }
 
-    private static func format(of name: String, in folder: OpenFolder) -> PackageMember.Format? {
-        do throws(StorageStop) { return PackageMember.Format(beginningWith: try folder.open(name, O_RDONLY)?.read(limit: 16) ?? []) } catch
-        { return nil }
+    private static func start(of name: String, in folder: OpenFolder) -> [UInt8] {
+        do throws(StorageStop) { return try folder.open(name, O_RDONLY)?.read(limit: RawContent.startBytes) ?? [] } catch { return [] }
     }
 
     /// The reason why the survey neither lists a file nor opens a folder.
