@@ -58,7 +58,9 @@ package struct DescriptionKeeper: Sendable {
             pause += (.now - began) * 20
             shelves = shelves.filter { state.repository($0.key) != nil }
             for id in shelves.keys where wanted[id] == nil { shelves[id]?.stored = nil }
-            for repository in own { await write(wanted[repository.id] ?? [:], to: repository, &shelves[repository.id, default: Shelf()]) }
+            for repository in own {
+                await write(wanted[repository.id] ?? [:], to: repository, of: state.pool?.pool, &shelves[repository.id, default: Shelf()])
+            }
         }
     }
 
@@ -68,7 +70,19 @@ package struct DescriptionKeeper: Sendable {
         }
     }
 
-    private func write(_ wanted: [String: String], to repository: Repository, _ shelf: inout Shelf) async {
+    /// Sets aside the pool's own descriptions of machines that it does not have. It may have deleted them while no server wrote. If its
+    /// log has lost them instead, their disks still name them as their parent, and an adoption finds them by that.
+    static func retirements(in stored: [String: String], of owner: PoolID?, except known: Set<String>) -> [String: String?] {
+        var changes: [String: String?] = [:]
+        for (name, text) in stored where name.hasPrefix("machine-") && !known.contains(name) {
+            guard let owner, Description(text: text).values[.pool] == owner.description else { continue }
+            if stored[Description.replaced + name] == nil { changes[Description.replaced + name] = text }
+            changes.updateValue(nil, forKey: name)
+        }
+        return changes
+    }
+
+    private func write(_ wanted: [String: String], to repository: Repository, of owner: PoolID?, _ shelf: inout Shelf) async {
         guard shelf.retry ?? .now <= .now else { return }
         do throws(VolumeError) {
             if shelf.stored.map({ $0.read + Self.review < .now }) ?? true {
@@ -82,6 +96,11 @@ package struct DescriptionKeeper: Sendable {
                 else { continue }
                 changes[Description.replaced + name] = former
             }
+            let retirements = Self.retirements(in: shelf.stored?.texts ?? [:], of: owner, except: shelf.kept.union(wanted.keys))
+            // The copy comes first, so that an interruption loses no text.
+            let copies = retirements.filter { $0.value != nil }
+            if !copies.isEmpty { try await volumes.store(copies, in: repository.place) }
+            changes.merge(retirements) { first, _ in first }
             shelf.kept.formUnion(wanted.keys)
             if !changes.isEmpty { try await volumes.store(changes, in: repository.place) }
             for (name, text) in changes { shelf.stored?.texts[name] = text }

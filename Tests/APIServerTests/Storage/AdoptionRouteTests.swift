@@ -4,6 +4,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import Adoption
 
 @Suite("The adoption of an Oracle VM 2.x repository over the query port")
 struct AdoptionRouteTests {
@@ -96,6 +97,18 @@ struct AdoptionRouteTests {
         let report = try await Self.adopt(storage)
 
         #expect(Self.results(report).contains("vm web01 left-out"))
+    }
+
+    @Test("the description of a machine that was deleted while no server wrote is set aside, but not that of another pool")
+    func retiresDescriptions() {
+        let pool = UniqueIdentifier(high: 1, low: 1)
+        let own = "# ovm pool: \(pool)\n\n"
+        let stored = ["machine-gone.cfg": own, "machine-here.cfg": own, "machine-foreign.cfg": "# ovm pool: other\n\n"]
+
+        let changes = DescriptionKeeper.retirements(in: stored, of: pool, except: ["machine-here.cfg"])
+
+        let expected: [String: String?] = ["machine-gone.cfg": nil, "replaced-machine-gone.cfg": own]
+        #expect(changes == expected)
     }
 
     @Test("only an administrator adopts, and a server that does not see the repository names one that does")
