@@ -142,7 +142,7 @@ struct StorageRoundTripTests {
             Template(
                 id: TemplateID(4), name: try #require(TemplateName("debian")), description: "ä", configuration: "name = 'debian'",
                 requirements: WireSamples.requirements, volumes: [VolumeID(1), VolumeID(2)], owner: AccountID(2), group: nil,
-                isApproved: number(2, &random) == 0, changedAt: LogIndex(random.next()))
+                isApproved: number(2, &random) == 0, changedAt: LogIndex(random.next()), spec: "{}")
         ]
         parts.nextVolume = 21
         return parts

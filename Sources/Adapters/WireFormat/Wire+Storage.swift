@@ -252,6 +252,7 @@ extension WireCreateTemplate {
         self.init()
         name = definition.name.text
         description_p = definition.description
+        spec = definition.spec
         configuration = definition.configuration
         requirements = WireRequirements(definition.requirements)
         volumes = definition.volumes.map { WireCreateVolume($0) }
@@ -263,7 +264,7 @@ extension WireCreateTemplate {
         TemplateDefinition(
             name: try WireField.machineName(name, "template.name"), description: description_p, configuration: configuration,
             requirements: try requirements.model(), volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() },
-            group: hasGroup ? try WireField.group(group) : nil, hostSettings: hasHostSettings ? try hostSettings.model() : nil)
+            group: hasGroup ? try WireField.group(group) : nil, hostSettings: hasHostSettings ? try hostSettings.model() : nil, spec: spec)
     }
 }
 

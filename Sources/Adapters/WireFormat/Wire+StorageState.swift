@@ -135,6 +135,7 @@ extension WireTemplateState {
         volumes = template.volumes.map(\.number)
         owners = WireOwners(ObjectOwners(owner: template.owner, group: template.group))
         isApproved = template.isApproved
+        spec = template.spec
         changedAt = template.changedAt.number
     }
 
@@ -143,7 +144,7 @@ extension WireTemplateState {
         return Template(
             id: TemplateID(id), name: try WireField.machineName(name, "template.name"), description: description_p,
             configuration: configuration, requirements: try requirements.model(), volumes: volumes.map(VolumeID.init),
-            owner: owners.owner, group: owners.group, isApproved: isApproved, changedAt: LogIndex(changedAt))
+            owner: owners.owner, group: owners.group, isApproved: isApproved, changedAt: LogIndex(changedAt), spec: spec)
     }
 }
 

@@ -173,12 +173,12 @@ package struct MachineDefinition: Hashable, Sendable {
     package let configuration: String
     package var requirements: MachineRequirements
     /// The servers on which the machine may run, at most 64. An empty list allows every server of the pool.
-    package let preferredServers: [MemberReference]
+    package var preferredServers: [MemberReference]
     /// The name in the configuration if it differs from `name`, at most 255 bytes. A domain that somebody creates from the text by hand has
     /// this name.
     package let configuredName: String?
-    package let autostart: AutostartSettings
-    package let protection: ProtectionWish
+    package var autostart: AutostartSettings
+    package var protection: ProtectionWish
     /// The group that shares the machine. Nil chooses the creator's only group.
     package let group: GroupReference?
     /// The settings in the configuration that can reach the server itself, as words for people. Only an administrator may choose them. Nil

@@ -19,6 +19,8 @@ package struct Template: Hashable, Sendable {
     /// The vm.cfg text. Its disks are the template's volumes.
     package var configuration: String
     package var requirements: MachineRequirements
+    /// The text of the `MachineSpec` that its machines begin with. Like the vm.cfg, it is checked again for each of them.
+    package var spec: String
     /// In the order of the disks in the configuration.
     package var volumes: [VolumeID]
     package var owner: AccountID?
@@ -29,7 +31,7 @@ package struct Template: Hashable, Sendable {
 
     package init(
         id: TemplateID, name: TemplateName, description: String, configuration: String, requirements: MachineRequirements,
-        volumes: [VolumeID], owner: AccountID?, group: GroupID?, isApproved: Bool = false, changedAt: LogIndex? = nil
+        volumes: [VolumeID], owner: AccountID?, group: GroupID?, isApproved: Bool = false, changedAt: LogIndex? = nil, spec: String = ""
     ) {
         self.id = id
         self.name = name
@@ -38,6 +40,7 @@ package struct Template: Hashable, Sendable {
         self.requirements = requirements
         self.volumes = volumes
         self.owner = owner
+        self.spec = spec
         self.group = group
         self.isApproved = isApproved
         self.changedAt = changedAt ?? LogIndex(id.number)
@@ -50,6 +53,8 @@ package struct TemplateDefinition: Hashable, Sendable {
     package let description: String
     package let configuration: String
     package let requirements: MachineRequirements
+    /// See `Template.spec`. It has the same limit as a vm.cfg.
+    package let spec: String
     package let volumes: [VolumeDefinition]
     package let group: GroupReference?
     /// See `MachineDefinition.hostSettings`.
@@ -57,7 +62,7 @@ package struct TemplateDefinition: Hashable, Sendable {
 
     package init(
         name: TemplateName, description: String = "", configuration: String, requirements: MachineRequirements,
-        volumes: [VolumeDefinition], group: GroupReference? = nil, hostSettings: [HostSetting]? = nil
+        volumes: [VolumeDefinition], group: GroupReference? = nil, hostSettings: [HostSetting]? = nil, spec: String = ""
     ) {
         self.name = name
         self.description = description
@@ -66,6 +71,7 @@ package struct TemplateDefinition: Hashable, Sendable {
         self.volumes = volumes
         self.group = group
         self.hostSettings = hostSettings
+        self.spec = spec
     }
 }
 

@@ -61,6 +61,7 @@ package struct AdoptionPlan: Sendable {
     private var postponed: Set<Int> = []
     /// The files of this repository that have lost their end.
     private var cut: Set<String> = []
+    private var createdGroups: Set<GroupName> = []
 
     package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
         commands = OracleCommands(repository: repository.id, group: group, review: review)
@@ -102,7 +103,6 @@ package struct AdoptionPlan: Sendable {
         var present = OracleRepository.Present(of: repository, state)
         for object in DescribedObject.all(in: repository, survey.files, content.descriptions, for: group, state, &present) {
             add(object.word, object.source, object.name, .described(object))
-            steps[steps.count - 1].document.notes += object.notes
             guard ofSnapshots.contains(object.source) else { continue }
             steps[steps.count - 1].document.notes.append("\(object.name) was a part of a snapshot, and comes back as an ordinary disk.")
         }
@@ -219,6 +219,7 @@ package struct AdoptionPlan: Sendable {
         steps[step].document.status = AdoptionStatusWord.adopted.rawValue
         volumePaths.formUnion(ReturnReview.paths(of: command.newVolumes, state))
         if case .createMachine(let machine) = command, machine.volumes.isEmpty { return }
+        if case .restore = command, command.newVolumes.isEmpty { return }
         steps[step].document.task = task.number
     }
 
@@ -235,8 +236,10 @@ package struct AdoptionPlan: Sendable {
     package mutating func command(of step: Int, confirmed: [String]?, _ state: PoolView) -> PoolCommand? {
         guard let wish = steps[step].wish, steps[step].document.status == AdoptionStatusWord.new.rawValue else { return nil }
         do throws(APIRefusal) {
-            let command = try command(for: wish)
+            var notes: [String] = []
+            let command = try command(for: wish, state, notes: &notes)
             try requireWhole(command.newVolumes)
+            if !postponed.contains(step) { steps[step].document.notes += notes }
             let source: RepositoryID? = if case .described = wish { repository.id } else { nil }
             let review = try ReturnReview(command, state, commands.review, besides: volumePaths, describedIn: source)
             guard let refusal = review.refusal(unlessAmong: confirmed) else { return command }
@@ -256,18 +259,28 @@ package struct AdoptionPlan: Sendable {
         }
     }
 
+    /// Returns the commands for the groups that a step needs first. A new group has no members, so it gives nobody a right.
+    package mutating func newGroups(of step: Int) -> [PoolCommand] {
+        guard group == nil, case .described(let object)? = steps[step].wish else { return [] }
+        let names = object.namedGroups.subtracting(createdGroups).sorted()
+        createdGroups.formUnion(names)
+        steps[step].document.notes += names.map { "The pool gets the group \"\($0)\", without members and without a quota." }
+        return names.map { .createGroup(GroupDefinition(name: $0)) }
+    }
+
     /// Leaves out the objects that an adoption would leave out. This is for a dry run.
     package mutating func review(confirmed: [String]?, _ state: PoolView) {
         for step in order {
             guard let command = command(of: step, confirmed: confirmed, state) else { continue }
             volumePaths.formUnion(ReturnReview.paths(of: command.newVolumes, state))
+            _ = newGroups(of: step)
             steps[step].wish = nil
         }
     }
 
-    private func command(for wish: Request) throws(APIRefusal) -> PoolCommand {
+    private func command(for wish: Request, _ state: PoolView, notes: inout [String]) throws(APIRefusal) -> PoolCommand {
         switch wish {
-        case .described(let object): return try object.command(commands.review)
+        case .described(let object): return try object.command(commands.review, state, notes: &notes)
         case .file(let volume): return .volume(.numbered(volume), .adoptFile)
         case .volume(let volume, let kind): return .createVolume(try commands.definition(of: volume, kind))
         case .prepared(let command): return command

@@ -1,9 +1,8 @@
 import APIDocuments
 import AgentPorts
-import FoundationEssentials
-package import MachineDrafts
-package import PoolModel
-package import PoolRequests
+import MachineDrafts
+import PoolModel
+import PoolRequests
 import PoolStateMachine
 import PoolViews
 import VMConfigFile
@@ -12,7 +11,7 @@ import VMConfigFile
 package struct DescribedObject: Sendable {
     private enum Content: Sendable {
         case volume(VolumeDefinition)
-        case machine(UniqueIdentifier, NewGuest?, notes: [String])
+        case machine(UniqueIdentifier)
         case template
     }
 
@@ -31,14 +30,15 @@ package struct DescribedObject: Sendable {
     /// Finds the objects: single volumes first, because machines use them. A file counts only if a pool has written its note.
     ///
     /// - Parameters:
-    ///   - group: the group of an object whose own group does not exist in this pool.
+    ///   - group: the group of an object whose own group does not exist in this pool. With nil, the object keeps the name of its own.
     ///   - present: gets the new objects.
     static func all(
         in repository: Repository, _ files: [StoredFile], _ texts: [String: String], for group: GroupReference?, _ state: PoolView,
         _ present: inout OracleRepository.Present
     ) -> [DescribedObject] {
         func ownGroup(_ description: Description) -> GroupReference? {
-            description.values[.group].flatMap(GroupName.init).flatMap(state.group(named:)).map { .numbered($0.id) } ?? group
+            guard let name = description.values[.group].flatMap(GroupName.init) else { return group }
+            return state.group(named: name).map { .numbered($0.id) } ?? group ?? .named(name)
         }
         let repositories = state.repositories
         var children: [String: [VolumeDefinition]] = [:]
@@ -71,7 +71,8 @@ package struct DescribedObject: Sendable {
             if let uuid = description.values[.uuid].flatMap({ UniqueIdentifier($0) }) {
                 guard present.machines[uuid.description] == nil else { continue }
                 name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.machineNames)
-                (content, word) = (machine(uuid, in: description, named: name, for: ownGroup(description), state), .machine)
+                content = .machine(uuid)
+                word = .machine
                 present.machines[uuid.description] = name
             } else {
                 guard let disks = children[key], !parentsOfKnown.contains(key) else { continue }
@@ -94,48 +95,27 @@ package struct DescribedObject: Sendable {
         return singles + parents
     }
 
-    /// Reads the network settings of a machine.
-    private static func machine(
-        _ uuid: UniqueIdentifier, in description: Description, named name: String, for group: GroupReference?, _ state: PoolView
-    ) -> Content {
-        let json = description.values[.guest]
-        do {
-            let read = try MachineReading(description.configuration, named: name)
-            let saved = try json.map { try APIJSON.decode(SavedGuest.self, from: Data($0.utf8)) }
-            let guest = try NewGuest(saved, for: read.name, isCopy: false, state)
-            var definition = MachineDefinition(
-                name: read.name, uuid: uuid, configuration: "", requirements: read.requirements, preferredServers: [], group: group)
-            try guest.complete(&definition)
-            // Only an administrator can adopt a machine with its MAC addresses.
-            let root = Principal.root(state.activeServers.first?.id ?? ServerID(1))
-            return .machine(uuid, guest, notes: guest.notes(restoring: definition, by: root, state))
-        } catch {
-            let note = "The machine's addresses, firewall and cloud-init settings cannot be read, so they are left out."
-            return .machine(uuid, nil, notes: json == nil ? [] : [note])
-        }
-    }
+    /// The groups of the object and its volumes that were not found in the pool.
+    var namedGroups: Set<GroupName> { Set(([group] + volumes.map(\.group)).compactMap { $0?.name }) }
 
-    /// The differences between the machine and its description, in sentences.
-    package var notes: [String] { if case .machine(_, _, let notes) = content { notes } else { [] } }
-
-    package func command(_ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
+    /// - Parameter notes: gets the differences between a machine and its description, in sentences.
+    func command(_ review: HypervisorReview, _ state: PoolView, notes: inout [String]) throws(APIRefusal) -> PoolCommand {
         switch content {
         case .volume(let volume):
             guard volume.kind == .templateDisk else { return .createVolume(volume) }
             // Its template is lost.
             return .createVolume(
                 VolumeDefinition(name: volume.name, kind: .disk, repository: volume.repository, origin: volume.origin, group: group))
-        case .machine(let uuid, let guest, _):
+        case .machine(let uuid):
             let text = try configuration()
             let read = try MachineReading(text, named: name)
             // The next run adopts a volume that the vm.cfg does not have any more.
             let paths = Set(read.requirements.diskPaths.map(StoragePath.normalized))
-            var definition = MachineDefinition(
+            let definition = MachineDefinition(
                 name: read.name, uuid: uuid, configuration: text, requirements: read.requirements, preferredServers: [],
                 configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
                 volumes: volumes.filter { paths.contains(place.path(of: $0.file)) })
-            try guest?.complete(&definition)
-            return .createMachine(definition)
+            return command(for: definition, state, notes: &notes)
         case .template:
             let text = try configuration()
             let read = try MachineReading(text, named: name)
@@ -144,7 +124,24 @@ package struct DescribedObject: Sendable {
             return .createTemplate(
                 TemplateDefinition(
                     name: read.name, description: description.values[.summary] ?? "", configuration: text, requirements: read.requirements,
-                    volumes: disks, group: group, hostSettings: review.hostSettings(of: read.configuration)))
+                    volumes: disks, group: group, hostSettings: review.hostSettings(of: read.configuration),
+                    spec: try MachineSpec.ofTemplate(description.values[.spec] ?? "").text))
+        }
+    }
+
+    private func command(for definition: MachineDefinition, _ state: PoolView, notes: inout [String]) -> PoolCommand {
+        notes = ["The machine gets only its vm.cfg. Its firewall, addresses, tags and other settings cannot be read."]
+        guard let spec = MachineSpec(text: description.values[.spec] ?? "") else { return .createMachine(definition) }
+        // Only an administrator can adopt a machine with its MAC addresses.
+        let root = Principal.root(state.activeServers.first?.id ?? ServerID(1))
+        do {
+            let machine = try ReturningMachine(definition, spec, isCopy: false, owner: nil, by: root, state)
+            notes = machine.notes
+            // A pool of an old data format has no restores.
+            if case .restore(.create(let creation, let details)) = machine.command, details.isEmpty { return creation }
+            return machine.command
+        } catch {
+            return .createMachine(definition)
         }
     }
 

@@ -16,8 +16,8 @@ struct Description: Hashable, Sendable {
         /// The name of the description of the machine or template that a volume was made with.
         case parent
         case approved
-        /// Of a machine: `SavedGuest` as JSON, without the user data.
-        case guest
+        /// Of a machine or a template: the text of its `MachineSpec`.
+        case spec
         case firstBoot = "first-boot"
     }
 

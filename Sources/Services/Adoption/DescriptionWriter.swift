@@ -35,7 +35,7 @@ struct DescriptionWriter {
             let text = configuration(of: machine, without: own.filter { !$0.wasReady }.map { state.path(of: $0) })
             let values: [Description.Key: String?] = [
                 .name: machine.name.text, .uuid: machine.uuid.description, .places: line(of: machine.requirements),
-                .guest: SavedGuest(machine, withSecrets: false).flatMap(Self.json),
+                .spec: MachineSpec(machine, naming: state.nameOfServer).forDescription.text,
             ]
             add(
                 name, values, machine.group, text,
@@ -48,7 +48,7 @@ struct DescriptionWriter {
             for disk in disks { parents[disk.id] = name }
             let values: [Description.Key: String?] = [
                 .name: template.name.text, .summary: template.description, .approved: "\(template.isApproved)",
-                .places: line(of: template.requirements),
+                .places: line(of: template.requirements), .spec: template.spec,
             ]
             add(name, values, template.group, template.configuration, to: Set(disks.map(\.repository)))
         }
@@ -62,16 +62,13 @@ struct DescriptionWriter {
         return texts
     }
 
-    private static func json(of guest: SavedGuest) -> String? {
-        do { return String(decoding: try APIJSON.bytes(of: guest), as: UTF8.self) } catch { return nil }
-    }
-
     /// - Parameter paths: the disks that were never complete. A file at such a path is somebody else's, and no adoption may attach it.
     private mutating func configuration(of machine: VirtualMachine, without paths: [String]) -> String {
         if let known = configurations[machine.id], known.changedAt == machine.changedAt, known.without == paths { return known.text }
         var text = ""
         do {
-            text = try DomainConfigurationText.present(machine.configuration, with: KeptValues(machine))
+            let next = machine.afterNextStart ?? machine
+            text = try DomainConfigurationText.present(next.configuration, with: KeptValues(next))
             if !paths.isEmpty {
                 var settings = try DomainConfigurationText.parse(text, file: "vm.cfg").settings
                 settings.disks.removeAll { $0.hostPath.map(StoragePath.normalized).map(paths.contains) == true }

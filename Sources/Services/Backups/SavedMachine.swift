@@ -21,24 +21,12 @@ package struct SavedMachine: Codable, Hashable, Sendable {
     /// The vm.cfg, with the UUID and the MAC addresses.
     package var configuration: String
     package var disks: [Disk] = []
-    /// As `KEY=VALUE`, sorted.
-    package var tags: [String]
-    package var preferredServers: [String]
-    package var autostart: Bool
-    package var startOrder: Int
-    package var startDelaySeconds: Int64
-    package var protection: String
-    package var isLocked: Bool
-    package var guest: SavedGuest?
+    package var spec: MachineSpec
 
-    package init(_ machine: VirtualMachine, _ state: PoolView) {
-        tags = machine.tags.map { "\($0.key)=\($0.value)" }.sorted()
-        preferredServers = machine.preferredServers.compactMap { state.nameOfServer($0)?.text }
-        (autostart, startOrder) = (machine.autostart.isOn, machine.autostart.order)
-        startDelaySeconds = machine.autostart.delay.components.seconds
-        protection = machine.protection.rawValue
-        isLocked = machine.isLocked
-        guest = SavedGuest(machine, withSecrets: true)
+    package init(_ present: VirtualMachine, _ state: PoolView) {
+        // A restored machine is off, so its next start has come.
+        let machine = present.afterNextStart ?? present
+        spec = MachineSpec(machine, naming: state.nameOfServer)
         let needs = machine.requirements
         var kept = KeptValues(
             uuid: machine.uuid.description, memoryMebibytes: needs.memory.count, maximumMemoryMebibytes: needs.maximumMemory.count,

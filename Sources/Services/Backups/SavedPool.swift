@@ -63,6 +63,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var name: String
         package var description: String
         package var configuration: String
+        package var spec: String?
         package var disks: [File]
         package var group: String?
     }
@@ -70,6 +71,35 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package struct Machine: Codable, Hashable, Sendable {
         package var name: String
         package var uuid: String
+        package var owner: String?
+        package var group: String?
+        /// The identities of the repositories with its disks.
+        package var repositories: [String]?
+    }
+
+    /// A target without its key and its credentials. With them, the key of one target would open all others.
+    package struct Target: Codable, Hashable, Sendable {
+        package var name: String
+        package var identity: String
+        package var address: String
+        package var compresses: Bool
+        package var bandwidth: Int
+
+        package init(_ target: BackupTargetDefinition) {
+            name = target.name.text
+            identity = target.identity
+            address = target.access.address
+            compresses = target.access.compresses
+            bandwidth = target.access.bandwidth
+        }
+
+        /// Gives a target that was added again the settings for which it still has the default.
+        package func completing(_ present: BackupTargetDefinition) -> BackupTargetDefinition {
+            var target = present
+            if !compresses { target.access.compresses = false }
+            if target.access.bandwidth == 0 { target.access.bandwidth = bandwidth }
+            return target
+        }
     }
 
     package struct Rule: Codable, Hashable, Sendable {
@@ -114,6 +144,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var machines: [Machine]
     package var rules: [Rule]
     package var plans: [Plan]
+    package var targets: [Target]?
+    package var settings: SavedSettings?
     /// The names of the disks that no machine has. This backup lacks their data.
     package var looseDisks: [String]?
 
@@ -157,13 +189,17 @@ package struct SavedPool: Codable, Hashable, Sendable {
         isoFiles = Self.volumes(in: state).filter { $0.kind == .iso }.map(file)
         templates = state.templates.map { template in
             Template(
-                name: template.name.text, description: template.description, configuration: template.configuration,
+                name: template.name.text, description: template.description, configuration: template.configuration, spec: template.spec,
                 disks: template.volumes.compactMap { state.volume($0) }.map(file), group: name(template.group))
         }
-        machines = state.machinesInOrder.filter { !whole.restores.isTemporary($0.id) }.map {
-            Machine(name: $0.name.text, uuid: $0.uuid.description)
+        machines = state.machinesInOrder.filter { !whole.restores.isTemporary($0.id) }.map { machine in
+            Machine(
+                name: machine.name.text, uuid: machine.uuid.description, owner: machine.owner.flatMap { state.accounts[$0]?.name },
+                group: name(machine.group), repositories: Self.repositories(of: machine, state).sorted())
         }
         looseDisks = state.volumes.filter { $0.kind == .disk && state.machines(having: $0).isEmpty }.map(\.name.text).sorted()
+        targets = state.backupTargets.map { Target($0.definition) }
+        settings = SavedSettings(whole.settings, whole.alerts.settings, state)
         rules = state.rulesInOrder.map(\.definition).map {
             Rule(
                 name: $0.name.text, kind: $0.kind.rawValue, strength: $0.strength.rawValue, machines: $0.machines.map(\.text),
@@ -188,6 +224,14 @@ package struct SavedPool: Codable, Hashable, Sendable {
         state.volumes.filter { ($0.kind == .iso && !$0.isFirstBoot || $0.kind == .templateDisk) && $0.state.isComplete }.sorted {
             $0.id < $1.id
         }
+    }
+
+    /// The identities of the repositories with the disks of a machine.
+    package static func repositories(of machine: VirtualMachine, _ state: PoolView) -> Set<String> {
+        Set(
+            state.volumes(of: machine).filter { $0.kind == .disk }.compactMap {
+                state.repository($0.repository)?.place.identity.description
+            })
     }
 
     package static func image(of volume: Volume) -> String { "\(volume.id)-\(volume.name.text.prefix(70))" }

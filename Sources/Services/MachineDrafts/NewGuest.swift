@@ -15,6 +15,7 @@ package struct NewGuest: Sendable {
     private let change: CloudInitChange?
     private let isWithoutCloudInit: Bool
     private var cloudInit: CloudInit?
+    private var inherited: CloudInitChange?
     private var isRestored = false
 
     package init(interfaces: [InterfaceSettingsRequest]?, firewall: [String]?, cloudInit: CloudInitRequest?, withoutCloudInit: Bool? = nil)
@@ -31,13 +32,19 @@ package struct NewGuest: Sendable {
         }
     }
 
-    /// The settings that a backup or a repository has kept. A copy gets its own addresses and its own host name.
+    /// The settings that a backup or a repository has kept. Those of a copy come from `MachineSpec.forCopy`.
     package init(_ saved: SavedGuest?, for name: VirtualMachineName, isCopy: Bool, _ state: PoolView) throws(APIRefusal) {
-        try self.init(interfaces: isCopy ? nil : saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
+        try self.init(interfaces: saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
         cloudInit = change.map(CloudInit(for: name).changed)
-        if isCopy { cloudInit?.hostName = CloudInit(for: name).hostName }
         isRestored = !isCopy && state.formatVersion >= NetworkLimits.format
         if saved?.lacksUserData == true { notes.append("The machine's user data is left out, because a repository keeps no secrets.") }
+    }
+
+    /// Puts the settings of a template, or of the original of a clone, below those of the request.
+    package mutating func inherit(from spec: MachineSpec) throws(APIRefusal) {
+        let base = try NewGuest(interfaces: nil, firewall: spec.guest?.firewall, cloudInit: spec.guest?.cloudInit)
+        firewall = ListChange(added: firewall).applied(to: base.firewall)
+        inherited = base.change
     }
 
     /// Whether `choose` needs to be called for a machine from a vm.cfg.
@@ -51,11 +58,9 @@ package struct NewGuest: Sendable {
     package mutating func choose(
         for name: VirtualMachineName, by caller: Caller, isLikely: Bool, copying original: VirtualMachine?, _ state: PoolView
     ) {
-        firewall = ListChange(added: firewall).applied(to: original?.firewall ?? [])
-        let isUsual = (isLikely || original?.cloudInit != nil) && state.formatVersion >= NetworkLimits.format
+        let isUsual = (isLikely || inherited != nil) && state.formatVersion >= NetworkLimits.format
         if !isWithoutCloudInit, change != nil || isUsual {
-            var base = original?.cloudInit ?? CloudInit(for: name)
-            base.hostName = CloudInit(for: name).hostName
+            var base = CloudInit(for: name).changed(by: inherited ?? CloudInitChange())
             if base.keys.isEmpty { base.keys = state.keys(of: caller) }
             cloudInit = base.changed(by: change ?? CloudInitChange())
         }

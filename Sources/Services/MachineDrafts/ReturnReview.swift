@@ -94,7 +94,32 @@ package struct ReturnReview {
             let identity = account.externalIdentity.map { " for \(APIRefusal.shown($0.subject)) of \(APIRefusal.shown($0.issuer))" } ?? ""
             let exact = [account.name, account.externalIdentity?.issuer ?? "", account.externalIdentity?.subject ?? ""]
             settings.append(("the role administrator\(identity)", "\(exact) \(account.password?.hash ?? [])"))
+        case .changeSettings(let change): add(change)
+        case .alerts(.configure(let change)): try add(change)
         default: break
+        }
+    }
+
+    private mutating func add(_ change: PoolSettingsChange) {
+        name = state.pool?.name ?? ""
+        for path in change.allowedDiskPaths { settings.append(("the user disk path \(Self.quoted(path))", "user path \(path)")) }
+        if change.availability?.isOn == false { settings.append(("no high availability", "availability off")) }
+        switch change.availability?.slots {
+        case .device(let path)?: settings.append(("slots that overwrite the device \(Self.quoted(path))", "slots \(path)"))
+        case .withoutSlots?: settings.append(("protection without slots", "no slots"))
+        case .automatic?, .repository?, nil: break
+        }
+    }
+
+    /// The servers connect to these addresses, and send the names and faults of the pool there.
+    private mutating func add(_ change: AlertSettingsChange) throws(APIRefusal) {
+        name = state.pool?.name ?? ""
+        let alerts: AlertSettings
+        do { alerts = try AlertSettings().applying(change) } catch { throw APIRefusal(error.refusal) }
+        let host = String(decoding: AlertSettings.host(of: alerts.webhook), as: UTF8.self)
+        if !alerts.webhook.isEmpty { settings.append(("alerts to a webhook at \(Self.quoted(host))", "webhook \(alerts.webhook)")) }
+        for address in alerts.mailTo + [alerts.mailServer, alerts.proxy] where !address.isEmpty {
+            settings.append(("alerts to \(Self.quoted(address))", "alerts \(address)"))
         }
     }
 

@@ -15,11 +15,15 @@ package enum LostObject: Sendable {
     case iso(SavedPool.File, RestoreSource)
     case template(SavedPool.Template, RestoreSource)
     case machine(RestoreSource)
+    /// A machine of which the target has no backup. An adoption may have brought it back.
+    case unsaved(SavedPool.Machine)
     /// A machine or a disk that is not restored, with the reason.
     case absent(kind: String, name: String, reason: String)
     /// A rule, with those of its machines that the backup describes.
     case rule(SavedPool.Rule, [SavedPool.Machine])
+    case target(SavedPool.Target)
     case plan(SavedPool.Plan)
+    case settings(LostSettings)
 
     /// Lists the objects. The same backups always give the same order.
     ///
@@ -61,9 +65,7 @@ package enum LostObject: Sendable {
             }
         }
         let stored = Set(machines.map(\.backup.subject.identifier.description))
-        objects += saved.machines.filter { !stored.contains($0.uuid) }.map {
-            .absent(kind: "vm", name: $0.name, reason: "The target has no backup of this machine.")
-        }
+        objects += saved.machines.filter { !stored.contains($0.uuid) }.map(LostObject.unsaved)
         let disks = Dictionary(
             grouping: backups.filter { $0.backup.subject.kind == .disk && $0.isMade(by: time) }, by: \.backup.subject.name)
         objects += (saved.looseDisks ?? []).map { name in
@@ -73,14 +75,16 @@ package enum LostObject: Sendable {
             return .absent(kind: "disk", name: name, reason: reason ?? "The target has no backup of a disk with this name.")
         }
         let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
-        return objects + saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) } + saved.plans.map(LostObject.plan)
+        objects += saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) }
+        objects += (saved.targets ?? []).map(LostObject.target) + saved.plans.map(LostObject.plan)
+        return objects + LostSettings.all(of: saved.settings ?? SavedSettings()).map(LostObject.settings)
     }
 
     /// The backup that has the object's data. Nil for an object without data.
     package var source: RestoreSource? {
         switch self {
         case .iso(_, let source), .template(_, let source), .machine(let source): source
-        case .group, .account, .network, .absent, .rule, .plan: nil
+        case .group, .account, .network, .absent, .unsaved, .rule, .target, .plan, .settings: nil
         }
     }
 
@@ -97,6 +101,9 @@ package enum LostObject: Sendable {
             case .absent(let kind, let name, _): (kind, name)
             case .rule(let rule, _): ("rule", rule.name)
             case .plan(let plan): ("plan", plan.name)
+            case .unsaved(let machine): ("vm", machine.name)
+            case .target(let target): ("target", target.name)
+            case .settings(let settings): ("settings", settings.part.rawValue)
             }
         var document = RestoredObjectDocument(kind: kind, name: String(name.prefix(100)), status: "new")
         if case .machine(let source) = self { document.savedAt = APITime(milliseconds: source.backup.time.milliseconds) }
@@ -121,6 +128,10 @@ package enum LostObject: Sendable {
         case .network(let network): return state.network(network.name).map { _ in Present() }
         case .rule(let rule, _): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
         case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
+        case .unsaved(let machine): return state.names(of: [machine]).isEmpty ? nil : Present()
+        case .target(let target): return state.backupTargets.contains { $0.definition.identity == target.identity } ? Present() : nil
+        case .settings(let settings): return settings.command(in: state) == nil ? Present() : nil
+        case .absent("disk", let name, _): return VolumeName(name).flatMap(state.volume(named:))?.kind == .disk ? Present() : nil
         case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }
@@ -139,7 +150,10 @@ package enum LostObject: Sendable {
     }
 
     /// The change for a present object whose owner or members came back after it, for example because they needed a confirmation.
-    package func completion(in state: PoolView, by caller: Caller) -> (command: PoolCommand, note: String)? {
+    ///
+    /// - Parameter described: all machines of the lost pool.
+    package func completion(in state: PoolView, by caller: Caller, described: [SavedPool.Machine]) -> (command: PoolCommand, note: String)?
+    {
         switch self {
         case .rule(let saved, let machines):
             let members = state.names(of: machines)
@@ -150,6 +164,8 @@ package enum LostObject: Sendable {
             let command = PoolCommand.rule(.numbered(rule.id), .change(RuleChange(addedMachines: added)))
             return (command, "The rule gets \(added.count) more of its machines.")
         case .machine(let source):
+            let uuid = source.backup.subject.identifier.description
+            if let owner = described.first(where: { $0.uuid == uuid })?.formerOwner(in: state) { return owner }
             // A machine without its owner belongs to the account that has restored it. Only an administrator comes back late, and
             // he gains no right by this. Another account could get a stranger's machine that has the same UUID.
             let restorer: AccountID? = if case .operator(_, let account, _) = caller.principal { account } else { nil }
@@ -159,7 +175,13 @@ package enum LostObject: Sendable {
             else { return nil }
             let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(owner.id), group: nil))
             return (command, "The machine gets its former owner \(owner.name).")
-        case .group, .account, .network, .iso, .template, .absent, .plan: return nil
+        case .unsaved(let machine): return machine.formerOwner(in: state)
+        case .group(let saved):
+            // An adoption creates its groups without a quota.
+            guard let group = GroupName(saved.name).flatMap(state.group(named:)), group.quota == GroupQuota(), saved.quota != group.quota
+            else { return nil }
+            return (.group(.numbered(group.id), .setQuota(saved.quota)), "The group gets its former quota.")
+        case .account, .network, .iso, .template, .absent, .target, .plan, .settings: return nil
         }
     }
 }
@@ -193,9 +215,7 @@ package struct LostObjectReading {
     }
 
     package func command(_ group: SavedPool.Group) throws(APIRefusal) -> PoolCommand {
-        func size(_ count: Int?) -> Mebibytes? { count.map { Mebibytes(min(max(0, $0), 1 << 40)) } }
-        let quota = GroupQuota(memory: size(group.memoryMiB), virtualCPUs: group.virtualCPUs.map { max(0, $0) }, disk: size(group.diskMiB))
-        return .createGroup(GroupDefinition(name: try valid(GroupName(group.name), "name"), quota: quota))
+        .createGroup(GroupDefinition(name: try valid(GroupName(group.name), "name"), quota: group.quota))
     }
 
     /// Nil for an account that has expired.
@@ -270,7 +290,8 @@ package struct LostObjectReading {
         return .createTemplate(
             TemplateDefinition(
                 name: read.name, description: template.description, configuration: text, requirements: read.requirements,
-                volumes: volumes.definitions, group: group(template.group), hostSettings: review.hostSettings(of: read.configuration)))
+                volumes: volumes.definitions, group: group(template.group), hostSettings: review.hostSettings(of: read.configuration),
+                spec: try MachineSpec.ofTemplate(template.spec ?? "").text))
     }
 
     /// Nil if too few of its machines have come back.
@@ -308,6 +329,30 @@ package struct LostObjectReading {
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
         if let fault = definition.fault { throw APIRefusal(.conflict, fault) }
         return .backup(.putPlan(definition, isNew: true))
+    }
+}
+
+extension SavedPool.Group {
+    fileprivate var quota: GroupQuota {
+        func size(_ count: Int?) -> Mebibytes? { count.map { Mebibytes(min(max(0, $0), 1 << 40)) } }
+        return GroupQuota(memory: size(memoryMiB), virtualCPUs: virtualCPUs.map { max(0, $0) }, disk: size(diskMiB))
+    }
+}
+
+extension SavedPool.Machine {
+    /// Gives an adopted machine to its former owner. A user can choose a UUID, so the machine must also have the former group. Without
+    /// such a group of the owner, it must have a disk in a former repository.
+    fileprivate func formerOwner(in state: PoolView) -> (command: PoolCommand, note: String)? {
+        guard let machine = UniqueIdentifier(uuid).flatMap(state.machine(withUUID:)), let account = owner.flatMap(state.account(named:)),
+            account.id != machine.owner, machine.group.flatMap({ state.groups[$0]?.name.text }) == group
+        else { return nil }
+        let holder = machine.owner.flatMap { state.accounts[$0] }
+        let isMember = machine.group.map(account.groups.contains) == true
+        guard holder == nil || holder?.role == .administrator,
+            isMember || !SavedPool.repositories(of: machine, state).isDisjoint(with: repositories ?? [])
+        else { return nil }
+        let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(account.id), group: nil))
+        return (command, "The machine gets its former owner \(account.name).")
     }
 }
 

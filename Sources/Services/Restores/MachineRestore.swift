@@ -53,7 +53,7 @@ package struct MachineRestore {
         let isCopy = !mustBeOriginal && (source.namesake(in: state) != nil || name ?? former != former)
         let name = name ?? freeName(like: former)
         var settings = isCopy ? original.settings.copied(as: name.text) : original.settings
-        if isCopy, saved.guest?.cloudInit != nil {
+        if isCopy, saved.spec.guest?.cloudInit != nil {
             notes.append("The copy has a new UUID, new MAC addresses, new IP addresses, its own host name and no tags.")
         } else if isCopy {
             notes.append(
@@ -76,29 +76,15 @@ package struct MachineRestore {
         }
         let text = settings == original.settings ? original.text : settings.canonicalText()
         let read = try MachineReading(text, named: name.text)
-        let hostSettings = review.hostSettings(of: read.configuration)
-        var autostart = AutostartSettings()
-        autostart.isOn = saved.autostart
-        autostart.order = saved.startOrder
-        autostart.delay = .seconds(saved.startDelaySeconds)
-        if caller.hasShares { (autostart.order, autostart.delay) = (max(autostart.order, AutostartSettings().order), .zero) }
-        var definition = MachineDefinition(
-            name: name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: preferredServers(),
-            configuredName: read.configuredName, autostart: autostart, group: group,
-            hostSettings: hostSettings, volumes: volumes.definitions,
-            protection: saved.protection == ProtectionWish.off.rawValue ? .off : .auto)
-        let guest = try NewGuest(saved.guest, for: name, isCopy: isCopy, state)
-        try guest.complete(&definition)
-        notes += guest.notes(restoring: definition, by: caller.principal, state)
-        var details = isCopy ? [] : tags()
-        if caller.role >= .manager, let owner = source.owner(in: state, for: group) {
-            details.append(.assign(owner: .numbered(owner.id), group: nil))
-        }
-        if !isCopy, saved.isLocked { details.append(.lock(isOn: true)) }
-        if !isCopy, ![ProtectionWish.off, .auto].map(\.rawValue).contains(saved.protection) {
-            notes.append("The machine demanded protection. Now it has `auto`, because a new pool may not offer protection yet.")
-        }
-        return .restore(.create(.createMachine(definition), then: details.map { .machine(.named(name), $0) }))
+        let definition = MachineDefinition(
+            name: name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: [],
+            configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
+            volumes: volumes.definitions)
+        let owner = caller.role >= .manager ? source.owner(in: state, for: group) : nil
+        let machine = try ReturningMachine(
+            definition, saved.spec.allowed(for: caller), isCopy: isCopy, owner: owner?.id, by: caller.principal, state)
+        notes += machine.notes
+        return machine.command
     }
 
     private func freeName(like name: VirtualMachineName) -> VirtualMachineName {
@@ -116,22 +102,6 @@ package struct MachineRestore {
             let reason = isAdministrator ? "\"\(other?.name.text ?? "")\" has that one now" : "only an administrator may choose one"
             notes.append("The interface with the MAC address \(mac) gets a new address, because \(reason).")
         }
-    }
-
-    private mutating func preferredServers() -> [MemberReference] {
-        let names = saved.preferredServers.prefix(PoolLimits.servers).compactMap(ServerName.init)
-        let missing = names.filter { state.server(named: $0) == nil }
-        if !missing.isEmpty { notes.append("The pool lacks these preferred servers: \(missing.map(\.text).joined(separator: ", ")).") }
-        return names.filter { !missing.contains($0) }.map { .named($0) }
-    }
-
-    private mutating func tags() -> [MachineRequest] {
-        let tags = saved.tags.lazy.compactMap { TagSelector($0) }.prefix(RestoreCommand.mostTags).map {
-            MachineRequest.putTag($0.key, $0.value ?? "")
-        }
-        let rest = saved.tags.count - tags.count
-        if rest > 0 { notes.append("\(rest) tags are left out, because a restore sets at most \(RestoreCommand.mostTags).") }
-        return Array(tags)
     }
 
     // MARK: Disks
@@ -239,8 +209,79 @@ package struct MachineRestore {
         var wanted = ChangeMachineRequest()
         wanted.configuration = settings.canonicalText()
         var change = try ConfigurationEdit.change(wanted, of: machine, review).change
-        try NewGuest(saved.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
+        try NewGuest(saved.spec.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
         return .restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: keepsDisks))
+    }
+
+    /// Whether an adoption may have left out something that a backup has. This saves reading the backups of all other machines.
+    package static func mayComplete(_ machine: VirtualMachine, _ state: PoolView) -> Bool {
+        mayLackUserData(machine) || machine.requirements.diskPaths.contains { state.volume(atPathOnServers: $0) == nil }
+    }
+
+    private static func mayLackUserData(_ machine: VirtualMachine) -> Bool {
+        machine.epoch == .none && machine.cloudInit?.userData.isEmpty == true
+    }
+
+    /// Gives an adopted machine its user data, and the disks that were on lost storage. All else is newer than the backup, and stays.
+    package mutating func complete(_ machine: VirtualMachine) throws(APIRefusal) -> [PoolCommand] {
+        var commands: [PoolCommand] = []
+        if Self.mayLackUserData(machine), let text = saved.spec.guest?.cloudInit?.userData, !text.isEmpty {
+            var wanted = CloudInitRequest()
+            wanted.userData = text
+            commands.append(.machine(.numbered(machine.id), .guest(.changeCloudInit(try NetworkValues.change(wanted)))))
+            notes.append("The machine gets its user data from the backup.")
+        }
+        let present = try ConfigurationEdit.presentSettings(of: machine)
+        var settings = present
+        for (index, disk) in present.disks.enumerated() {
+            guard let path = disk.hostPath, state.volume(atPathOnServers: path) == nil,
+                let known = saved.disks.first(where: { $0.device == disk.virtualDevice })
+            else { continue }
+            settings.disks[index].target = try replacement(for: disk, known, of: machine)
+        }
+        guard settings != present else { return commands }
+        var wanted = ChangeMachineRequest()
+        wanted.configuration = settings.canonicalText()
+        let change = try ConfigurationEdit.change(wanted, of: machine, review).change
+        guard !volumes.definitions.isEmpty else {
+            return commands + [.machine(.numbered(machine.id), .change(MachineChange(configuration: change)))]
+        }
+        return commands + [.restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: true))]
+    }
+
+    /// Returns the new path of a disk whose volume the pool lacks.
+    private mutating func replacement(for disk: DiskConfiguration, _ former: SavedMachine.Disk, of machine: VirtualMachine)
+        throws(APIRefusal) -> String
+    {
+        let lost = "The pool lacks the volume of \(APIRefusal.shown(disk.virtualDevice)) (\(APIRefusal.shown(disk.target)))."
+        // The machine may have got a device of a server there since.
+        guard original.settings.disks.contains(where: { $0.virtualDevice == disk.virtualDevice && $0.hostPath == disk.hostPath }) else {
+            notes.append(
+                "\(lost) The backup has another disk there. `ovm backup attach \(source.shortName) \(machine.name)` attaches disks of it.")
+            return disk.target
+        }
+        var known = former
+        // A new repository may have the place of the lost one, and no new volume can have a path that a machine has.
+        let isPathHeld = state.repositories.contains { StoragePath.isBelow(disk.hostPath ?? "", $0.place.path(of: "")) }
+        if isPathHeld, source.has(disk.virtualDevice) { known.volume = "\(former.volume.prefix(80))-restored" }
+        let namesake = VolumeName(known.volume).flatMap(state.volume(named:))
+        if let volume = sharedVolume(known, for: disk) ?? namesake.flatMap({ disk.access == .read && mayInsert($0) ? $0 : nil }) {
+            notes.append("\(lost) The machine gets \"\(volume.name)\" instead.")
+            return state.path(of: volume)
+        }
+        guard source.has(disk.virtualDevice) else {
+            notes.append("\(lost) The backup lacks it too, so detach it or adopt its repository.")
+            return disk.target
+        }
+        // Two machines must not get a copy each of the disk that they share.
+        if let task = namesake?.state.job {
+            throw APIRefusal(
+                .conflict, cause: "\(lost) Task \(task) is restoring it.", remedy: "Restore the pool again after that task has ended.")
+        }
+        notes.append("\(lost) That disk comes from the backup, so it is older than the machine's other disks.")
+        return try volumes.add(
+            disk.virtualDevice, known.isISO ? .iso : .disk, named: known.volume, after: machine.name.text,
+            formerRepository: known.repository, group: nil, isFirstBoot: known.isFirstBoot)
     }
 
     package mutating func attach(_ device: String?, to machine: VirtualMachine) throws(APIRefusal) -> PoolCommand {

@@ -233,7 +233,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
     <${FormDialog} title=${`Restore a pool from ${target.name}`} action=${action} onClose=${onClose} onSubmit=${submit}>
       <p>
         This pool gets the accounts, templates, machines, rules and plans of a lost one. Nothing is overwritten. Machines and plans stay off,
-        because the old pool may still run. Snapshots, tokens, other targets, the pool's settings and the delivery of alerts do not come back.
+        because the old pool may still run. Snapshots, tokens and other targets do not come back.
       </p>
       <${RepositoryField} standard="Those with the former names" />
       <${Field} label="As of" name="time" type="datetime-local" help="Optional, in your local time. Later backups are not used." />

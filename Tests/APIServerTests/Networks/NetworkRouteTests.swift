@@ -9,7 +9,7 @@ import Testing
 @Suite("Networks and cloud-init in the API") struct NetworkRouteTests {
     private let storage: StorageScene
     private var scene: Scene { storage.scene }
-    private static let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ulla"
+    static let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ulla"
 
     /// ulla and admin are in the group `staff`, which has the network `shop`. The template `base` has an interface on `xenbr0`.
     init() async throws {
@@ -145,7 +145,8 @@ import Testing
                 name: name, uuid: original.uuid, configuration: "", requirements: original.requirements, preferredServers: [])
             definition.requirements.interfaces[0].settings = InterfaceSettings()
             let state = PoolView(await scene.gateway.state, seenBy: .everything)
-            let guest = try NewGuest(SavedGuest(original, withSecrets: true), for: name, isCopy: isCopy, state)
+            let spec = MachineSpec(original, naming: state.nameOfServer)
+            let guest = try NewGuest((isCopy ? spec.forCopy : spec).guest, for: name, isCopy: isCopy, state)
             try guest.complete(&definition)
             return (definition, guest.notes(restoring: definition, by: Scene.admin, state).count)
         }

@@ -4632,6 +4632,11 @@ nonisolated struct WireCreateTemplate: @unchecked Sendable {
   /// Clears the value of `hostSettings`. Subsequent reads from it will return its default value.
   mutating func clearHostSettings() {_uniqueStorage()._hostSettings = nil}
 
+  var spec: String {
+    get {_storage._spec}
+    set {_uniqueStorage()._spec = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -10148,6 +10153,11 @@ nonisolated struct WireTemplateState: @unchecked Sendable {
   var changedAt: UInt64 {
     get {_storage._changedAt}
     set {_uniqueStorage()._changedAt = newValue}
+  }
+
+  var spec: String {
+    get {_storage._spec}
+    set {_uniqueStorage()._spec = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -19120,7 +19130,7 @@ nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateTemplate"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}configuration\0\u{1}requirements\0\u{1}volumes\0\u{1}group\0\u{3}host_settings\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}configuration\0\u{1}requirements\0\u{1}volumes\0\u{1}group\0\u{3}host_settings\0\u{2}\u{a}spec\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -19130,6 +19140,7 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
     var _volumes: [WireCreateVolume] = []
     var _group: String? = nil
     var _hostSettings: WireHostSettings? = nil
+    var _spec: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -19147,6 +19158,7 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
       _volumes = source._volumes
       _group = source._group
       _hostSettings = source._hostSettings
+      _spec = source._spec
     }
   }
 
@@ -19172,6 +19184,7 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
         case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._volumes) }()
         case 6: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._hostSettings) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._spec) }()
         default: break
         }
       }
@@ -19205,6 +19218,9 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._hostSettings {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       } }()
+      if !_storage._spec.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._spec, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -19221,6 +19237,7 @@ nonisolated extension WireCreateTemplate: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._volumes != rhs_storage._volumes {return false}
         if _storage._group != rhs_storage._group {return false}
         if _storage._hostSettings != rhs_storage._hostSettings {return false}
+        if _storage._spec != rhs_storage._spec {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -28786,7 +28803,7 @@ nonisolated extension WireMachineSnapshot: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TemplateState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}description\0\u{1}configuration\0\u{1}requirements\0\u{1}volumes\0\u{1}owners\0\u{3}is_approved\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}description\0\u{1}configuration\0\u{1}requirements\0\u{1}volumes\0\u{1}owners\0\u{3}is_approved\0\u{3}changed_at\0\u{2}\u{a}spec\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -28798,6 +28815,7 @@ nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._M
     var _owners: WireOwners? = nil
     var _isApproved: Bool = false
     var _changedAt: UInt64 = 0
+    var _spec: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -28817,6 +28835,7 @@ nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._M
       _owners = source._owners
       _isApproved = source._isApproved
       _changedAt = source._changedAt
+      _spec = source._spec
     }
   }
 
@@ -28844,6 +28863,7 @@ nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._M
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._isApproved) }()
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._spec) }()
         default: break
         }
       }
@@ -28883,6 +28903,9 @@ nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._changedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 9)
       }
+      if !_storage._spec.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._spec, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -28901,6 +28924,7 @@ nonisolated extension WireTemplateState: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._owners != rhs_storage._owners {return false}
         if _storage._isApproved != rhs_storage._isApproved {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._spec != rhs_storage._spec {return false}
         return true
       }
       if !storagesAreEqual {return false}

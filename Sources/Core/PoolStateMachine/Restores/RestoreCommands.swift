@@ -49,17 +49,17 @@ enum RestoreCommands {
         let isValid: Bool =
             switch creation {
             case .createMachine(let machine): details.allSatisfy { $0.isDetail(ofMachine: machine.name) }
-            case .createAccount(let account): details.count <= 2 && details.allSatisfy { $0.isDetail(ofAccount: account.name) }
+            case .createAccount(let account): details.count <= 3 && details.allSatisfy { $0.isDetail(ofAccount: account.name) }
             default: false
             }
-        guard isValid, details.count <= RestoreCommand.mostTags + 2 else { throw Refused(.invalidValue, .restoreRequestInvalid) }
+        guard isValid, details.count <= RestoreCommand.mostTags + 3 else { throw Refused(.invalidValue, .restoreRequestInvalid) }
         let result = try state.perform(creation, as: state.context.principal)
         guard case .machine(let id) = result, let machine = state.machines[id] else {
             // Only the last administrator cannot be locked, and a new account is not the last one.
             for detail in details { _ = try state.perform(detail, as: state.context.principal) }
             return result
         }
-        if state.tasks[state.context.newTask] != nil { relabelTask(.restoreBackup, about: machine, &state) }
+        if !creation.newVolumes.contains(where: \.origin.isAdopted) { relabelTask(.restoreBackup, about: machine, &state) }
         for detail in details {
             do { _ = try state.perform(detail, as: state.context.principal) } catch {
                 state.context.note(machine, .machineChanged, .restoredMachineLacksDetail(vm: machine.name, cause: error.refusal.message))
@@ -212,6 +212,7 @@ extension PoolCommand {
     fileprivate func isDetail(ofMachine name: VirtualMachineName) -> Bool {
         switch self {
         case .machine(.named(name), .putTag), .machine(.named(name), .assign), .machine(.named(name), .lock): true
+        case .machine(.named(name), .change(let change)): change == MachineChange(protection: .on)
         default: false
         }
     }

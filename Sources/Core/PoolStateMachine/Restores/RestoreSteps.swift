@@ -46,7 +46,7 @@ enum RestoreSteps {
             switch job.purpose {
             case .replace(let change, let keepsDisks):
                 let former = state.storage.volumes(of: machine).filter { $0.madeWith == machine.id }
-                _ = try state.perform(.machine(reference, .change(MachineChange(configuration: change))), as: job.requester)
+                try configure(machine, change, for: job, &state)
                 let unused = former.filter { state.storage.user(of: $0, in: state.machines) == nil }
                 let binned = keepsDisks ? [] : delete(unused, for: job, &state)
                 let interfaces = state.machines[machine.id]?.requirements.interfaces ?? []
@@ -69,6 +69,21 @@ enum RestoreSteps {
             guard job.tested == nil else { return conclude(job, .failed, cause: error.refusal.message, &state) }
             end(job, .failed, cause: .restoredDisksUnused(volumes: disks.map(\.name), cause: error.refusal.message), &state)
         }
+    }
+
+    /// A restore begins only without a lock. A machine that gets a lost disk back has its lock again at once, which must not stop the end.
+    private static func configure(_ machine: VirtualMachine, _ change: ConfigurationChange, for job: RestoreJob, _ state: inout PoolState)
+        throws(Refused)
+    {
+        if machine.isLocked { _ = try state.machines.changeLock(machine.id, false, &state.context) }
+        var refusal: Refused?
+        do {
+            _ = try state.perform(.machine(.numbered(machine.id), .change(MachineChange(configuration: change))), as: job.requester)
+        } catch {
+            refusal = error
+        }
+        if machine.isLocked { _ = try state.machines.changeLock(machine.id, true, &state.context) }
+        if let refusal { throw refusal }
     }
 
     private static func attached(_ job: RestoreJob, failure: Message?, _ state: inout PoolState) {

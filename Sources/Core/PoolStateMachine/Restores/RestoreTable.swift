@@ -39,6 +39,7 @@ package struct RestoreTable: Sendable {
         case (.attach, .changeDevice), (.attach, .delete), (.attach, .assign): break
         case (.attach, .snapshot(.create)), (.attach, .snapshot(.rollBack)): break
         case (.attach, _), (.replace, .putTag), (.replace, .deleteTag): return
+        case (.replace(_, keepsDisks: true), .lock): return
         case (.replace, _): break
         }
         throw Refused(.machineStateForbids, .machineBeingRestored(vm: name, task: job.id))

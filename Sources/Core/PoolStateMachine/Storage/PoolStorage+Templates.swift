@@ -34,7 +34,7 @@ extension PoolStorage {
             id: TemplateID(context.index.number), name: definition.name, description: definition.description,
             configuration: definition.configuration, requirements: definition.requirements,
             volumes: plan.filter { $0.volume.kind == .templateDisk }.map(\.volume.id), owner: owners.owner, group: owners.group,
-            isApproved: isApproved)
+            isApproved: isApproved, spec: definition.spec)
         store(template, at: context.index)
         context.note(.template, template.name.text, .templateCreated, .templateWasCreated(template: template.name), owners)
         return beginJob(.createTemplate, about: .template(template.id), named: template.name.text, owners, steps, pool, &context)

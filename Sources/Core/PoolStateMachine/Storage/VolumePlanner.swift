@@ -54,6 +54,7 @@ struct VolumePlanner {
             throw Refused(.tooManyTemplates, .templateLimitReached(limit: PoolLimits.templates))
         }
         try Self.check(configuration: definition.configuration, description: definition.description)
+        if !definition.spec.isEmpty { try Self.check(configuration: definition.spec, description: "") }
         // The ISO files of a package are made with its template, and then belong to the pool like any other.
         let disks = definition.volumes.filter { !$0.isImportedCD }
         guard !disks.isEmpty, disks.allSatisfy({ $0.kind == .templateDisk }) else {
@@ -188,7 +189,7 @@ struct VolumePlanner {
 }
 
 extension VolumeOrigin {
-    fileprivate var isAdopted: Bool { if case .adopted = self { true } else { false } }
+    var isAdopted: Bool { if case .adopted = self { true } else { false } }
 
     fileprivate var isFromOutside: Bool {
         switch self {

@@ -140,7 +140,7 @@ package struct AccountKeysDocument: APIObject {
     }
 }
 
-/// The network settings of a machine, as a backup or a repository keeps them. A reader trusts none of the values.
+/// The network settings of a machine in its `MachineSpec`. A reader trusts none of the values.
 package struct SavedGuest: Codable, Hashable, Sendable {
     package var interfaces: [InterfaceSettingsRequest]
     package var firewall: [String]
@@ -148,7 +148,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
     package var lacksUserData: Bool?
 
     /// Nil if the machine has no such settings.
-    package init?(_ machine: VirtualMachine, withSecrets: Bool) {
+    package init?(_ machine: VirtualMachine) {
         let settings = machine.requirements.interfaces.map(\.settings)
         guard machine.cloudInit != nil || !machine.firewall.isEmpty || settings.contains(where: { $0 != InterfaceSettings() }) else {
             return nil
@@ -159,7 +159,6 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             (saved.sharedAddresses, saved.trusted) = (own.sharedAddresses.map(\.description), own.isTrusted)
             return saved
         }
-        if !withSecrets, machine.cloudInit?.userData.isEmpty == false { lacksUserData = true }
         firewall = machine.firewall.map(\.description)
         cloudInit = machine.cloudInit.map { own in
             var saved = CloudInitRequest()
@@ -167,7 +166,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             saved.user = own.user
             saved.keys = own.keys
             saved.nameServers = own.nameServers.map(\.description)
-            if withSecrets { saved.userData = String(decoding: own.userData, as: UTF8.self) }
+            saved.userData = String(decoding: own.userData, as: UTF8.self)
             return saved
         }
     }

@@ -44,7 +44,7 @@ package enum RestoreText {
             ?? "The target has no description of a pool\(limit), but only backups of machines."
         let scope = [
             "Each machine comes from its newest backup\(limit).",
-            "Snapshots, tokens, the other backup targets, the pool's settings and the delivery of alerts do not come back.",
+            "Snapshots, tokens and the other backup targets do not come back. Settings that this pool has chosen stay.",
         ]
         let sums = """
             \(isTrial ? "\(count("new")) new" : "\(count("restored")) restored"), \(count("present")) in the pool already, \

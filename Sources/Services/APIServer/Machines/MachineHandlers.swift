@@ -43,6 +43,8 @@ struct MachineHandlers: Handlers {
         let text = try hardware.applied(to: try wanted.addingSettings(to: draft?.machine.text ?? wanted.configuration ?? ""))
         let read = try MachineReading(text, named: wanted.name)
         for note in draft?.notes ?? [] { guest.note(note) }
+        let inherited = draft?.spec ?? MachineSpec()
+        try guest.inherit(from: inherited)
         // Windows has no cloud-init, unless somebody has installed Cloudbase-Init.
         let mayBeCloudImage = read.configuration.settings.system != .windows
         if guest.asksForCloudInit || wanted.template != nil && mayBeCloudImage {
@@ -55,16 +57,14 @@ struct MachineHandlers: Handlers {
         } else if mayBeCloudImage, wanted.disks?.first?.volume != nil, wanted.cd == nil, wanted.noCloudInit != true {
             guest.note("The machine has no cloud-init settings. If its disk is a cloud image, nobody can log in until it gets an SSH key.")
         }
-        let preferred = try Self.preferredServers(wanted.preferredServers ?? [])
-        let autostart = try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds)
         var definition = MachineDefinition(
             name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements,
-            preferredServers: preferred, configuredName: read.configuredName, autostart: AutostartSettings().changed(by: autostart),
+            preferredServers: [], configuredName: read.configuredName,
             group: try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) },
             // The settings of a template were allowed when the template was created.
             hostSettings: api.review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
-            startsWhenReady: wanted.start ?? false, protection: try ProtectionReading.wish(wanted.protect) ?? .auto)
-        definition.tags = try Self.tags(wanted.tags ?? [])
+            startsWhenReady: wanted.start ?? false)
+        try inherited.changed(by: wanted).complete(&definition)
         definition.backupPlan = try wanted.backupPlan.map { (text) throws(APIRefusal) in try BackupHandlers.name(text) }
         return try await create(definition, guest, read, request)
     }
@@ -100,13 +100,13 @@ struct MachineHandlers: Handlers {
         if let count = wanted.virtualCPUs {
             try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
-        let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try Self.preferredServers(names) }
+        let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try MachineSpec.servers(names) }
         let (now, configuration, later) = try await configurationChange(wanted, request)
         var change = MachineChange(
             name: name, memory: now.memoryMiB.map { Mebibytes($0) }, virtualCPUs: now.virtualCPUs, preferredServers: preferred,
             addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
             isForced: wanted.force ?? false,
-            autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
+            autostart: try MachineSpec.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
             configuration: configuration?.change, protection: try ProtectionReading.wish(wanted.protect))
         change.nextStart = later
         let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
@@ -121,29 +121,6 @@ struct MachineHandlers: Handlers {
     func deleteMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let withDisks = try RequestValues.isSet("disks", request)
         return try await writes.writeEnding(.machine(try References.machine(request), .delete(withDisks: withDisks)), for: request)
-    }
-
-    private static func tags(_ texts: [String]) throws(APIRefusal) -> [TagKey: String] {
-        try RequestValues.check(texts.count, "A new virtual machine can have", 0...MachineDefinition.mostTags, "tags")
-        var tags: [TagKey: String] = [:]
-        for tag in try RequestValues.selectors(texts, most: .max) {
-            guard tags[tag.key] == nil else { throw .badValue("tag", tag.description, expected: "each key only once") }
-            tags[tag.key] = tag.value ?? ""
-        }
-        return tags
-    }
-
-    private static func preferredServers(_ names: [String]) throws(APIRefusal) -> [MemberReference] {
-        try RequestValues.check(names.count, "A virtual machine can have", 0...PoolLimits.servers, "preferred servers")
-        var references: [MemberReference] = []
-        for name in names { references.append(try References.server(named: name)) }
-        return references
-    }
-
-    private static func autostart(_ isOn: Bool?, _ order: Int?, _ delaySeconds: Int?) throws(APIRefusal) -> AutostartChange {
-        if let order { try RequestValues.check(order, "start order", PoolLimits.startOrders) }
-        if let delaySeconds { try RequestValues.check(delaySeconds, "start delay", PoolLimits.startDelaySeconds, unit: "s") }
-        return AutostartChange(isOn: isOn, order: order, delay: delaySeconds.map { .seconds($0) })
     }
 
     private static func rules(_ names: [String]) throws(APIRefusal) -> [RuleReference] {

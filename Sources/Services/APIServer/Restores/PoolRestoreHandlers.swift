@@ -62,7 +62,7 @@ struct PoolRestoreHandlers: Handlers {
             {
                 document.notes.append("Another pool has made the newer backup \(newer.shortName) of this machine.")
             }
-            do throws(APIRefusal) { try await restore(object, &document, wanted, caller, request) } catch {
+            do throws(APIRefusal) { try await restore(object, of: pool?.saved, &document, wanted, caller, request) } catch {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
                 (document.status, document.notes) = ("failed", [error.problem.whole])
@@ -142,7 +142,7 @@ struct PoolRestoreHandlers: Handlers {
     }
 
     private func restore(
-        _ object: LostObject, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller,
+        _ object: LostObject, of pool: SavedPool?, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller,
         _ request: APIRequest
     ) async throws(APIRefusal) {
         let isTrial = wanted.dryRun == true
@@ -155,9 +155,12 @@ struct PoolRestoreHandlers: Handlers {
                     document.notes.append(
                         "The machine stays as it is. If it is from another time, run `ovm backup restore \(source.shortName) --in-place`.")
                 }
-                guard let completion = object.completion(in: try await state(request), by: caller) else { return }
-                if !isTrial { _ = try await writes.write(completion.command, for: request) }
-                document.notes.append(completion.note)
+                if let completion = object.completion(in: try await state(request), by: caller, described: pool?.machines ?? []) {
+                    if !isTrial { _ = try await writes.write(completion.command, for: request) }
+                    document.notes.append(completion.note)
+                }
+                if case .machine(let source) = object { try await completeMachine(from: source, &document, wanted, request) }
+                if case .target(let target) = object { try await complete(target, &document, wanted, request) }
                 return
             }
             for command in present.deletion where !isTrial { try await settle(try await writes.write(command, for: request), request) }
@@ -174,6 +177,57 @@ struct PoolRestoreHandlers: Handlers {
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)
     }
 
+    /// Gives an adopted machine what its repositories did not have.
+    private func completeMachine(
+        from source: RestoreSource, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ request: APIRequest
+    ) async throws(APIRefusal) {
+        let pool = try await state(request)
+        guard let machine = source.namesake(in: pool), MachineRestore.mayComplete(machine, pool) else { return }
+        guard source.belongs(to: machine, pool) else {
+            return document.notes.append("The machine gets no lost disk and no user data, because its backup has other owners.")
+        }
+        let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
+        var restore = try MachineRestore(source, saved, repository: wanted.repository, pool, api.review)
+        let commands = try restore.complete(machine)
+        document.notes += restore.notes
+        for command in commands {
+            if let refusal = try ReturnReview(command, pool, api.review).refusal(unlessAmong: wanted.confirm) { throw refusal }
+        }
+        guard !commands.isEmpty else { return }
+        document.status = wanted.dryRun == true ? "new" : "restored"
+        document.savedAt = APITime(source.backup.time)
+        guard wanted.dryRun != true else { return }
+        if machine.isLocked { _ = try await writes.write(.lockMachine(machine.id, isOn: false), for: request) }
+        var refusal: APIRefusal?
+        do throws(APIRefusal) {
+            for command in commands {
+                let written = try await writes.write(command, for: request.with(backup: source.backup))
+                if case .task(let task) = written.result { document.task = task.number }
+            }
+        } catch {
+            refusal = error
+        }
+        if machine.isLocked { _ = try await writes.write(.lockMachine(machine.id, isOn: true), for: request) }
+        if let refusal { throw refusal }
+    }
+
+    private func complete(
+        _ saved: SavedPool.Target, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ request: APIRequest
+    ) async throws(APIRefusal) {
+        guard let known = try await state(request).backupTargets.first(where: { $0.definition.identity == saved.identity }),
+            saved.completing(known.definition) != known.definition
+        else { return }
+        document.notes.append("The target gets its former settings.")
+        guard wanted.dryRun != true else { return }
+        _ = try await writes.change(for: request, body: []) { () async throws(APIRefusal) in
+            guard var target = try await state(request).backupTargets.first(where: { $0.name == known.name }),
+                let access = await api.backups?.access(to: known.name)
+            else { throw APIRefusal(PoolRefusal(.backupNotFound, .noSuchBackupTarget(name: known.name))) }
+            target.definition.access = access
+            return (.backup(.putTarget(saved.completing(target.definition), isNew: false)), target.changedAt)
+        }
+    }
+
     private func command(
         for object: LostObject, _ notes: inout [String], _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) -> PoolCommand? {
@@ -187,6 +241,13 @@ struct PoolRestoreHandlers: Handlers {
         case .template(let template, let source): return try reading.command(template, from: source, api.review)
         case .rule(let rule, let members): return try reading.command(rule, with: members)
         case .plan(let plan): return try reading.command(plan)
+        case .settings(let settings): return settings.command(in: reading.state)
+        case .target(let target):
+            notes.append("No backup has the key of a target. Add \(APIRefusal.shown(target.address)) with `ovm backup target add`.")
+            return nil
+        case .unsaved:
+            notes.append("The target has no backup of this machine.")
+            return nil
         case .absent(_, _, let reason):
             notes.append(reason)
             return nil

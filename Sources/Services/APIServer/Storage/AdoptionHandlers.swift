@@ -78,6 +78,7 @@ struct AdoptionHandlers: Handlers {
             guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
             guard let command = plan.command(of: step, confirmed: confirmed, state) else { continue }
             do throws(APIRefusal) {
+                for group in plan.newGroups(of: step) { _ = try await writes.write(group, for: request) }
                 let task = TaskID(try await writes.write(command, for: request).index.number)
                 plan.adopted(step, by: command, as: task, state)
                 count += 1

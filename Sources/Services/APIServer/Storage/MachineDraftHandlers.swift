@@ -19,6 +19,7 @@ struct MachineDraftHandlers: Handlers {
     struct TemplatedDraft: Sendable {
         let machine: MachineDraft
         let template: DomainConfiguration?
+        let spec: MachineSpec
         /// The differences from the template, in sentences.
         let notes: [String]
     }
@@ -46,7 +47,7 @@ struct MachineDraftHandlers: Handlers {
             interfaces: wanted.interfaces, firewall: nil, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
         let caller = try await callers.caller(of: request)
         try RequestValues.check(wanted.networks?.count ?? 0, "A clone can have", 0...APILimits.draftInterfaces, "network interfaces")
-        let (draft, original, guest) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
+        let (draft, spec, guest) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             let original = try state.machine(atPath: request.parameter("name"))
             let past = try wanted.snapshot.map { (name) throws(APIRefusal) in try PastMachine(name, of: original, state) }
             var settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
@@ -60,18 +61,18 @@ struct MachineDraftHandlers: Handlers {
                 throw APIRefusal(PoolRefusal(.notAllowed, .administratorOnly))
             }
             var guest = asked
+            var spec = MachineSpec(original, naming: state.nameOfServer).forCopy.allowed(for: caller)
+            for note in spec.keepServers(of: state) { guest.note(note) }
+            try guest.inherit(from: spec)
             guest.choose(for: name, by: caller, isLikely: hadSeed, copying: original, state)
-            return (draft, original, guest)
+            return (draft, spec, guest)
         }.document
         let read = try MachineReading(draft.text, named: name.text)
-        // A user may not choose an early start or a delay, so a user's clone does not get them.
-        let usual = AutostartChange(order: max(original.autostart.order, AutostartSettings().order), delay: .zero)
-        let autostart = caller.hasShares ? original.autostart.changed(by: usual) : original.autostart
-        let definition = MachineDefinition(
-            name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements,
-            preferredServers: original.preferredServers.map { .numbered($0) }, configuredName: read.configuredName,
-            autostart: autostart, group: group, hostSettings: api.review.hostSettings(of: read.configuration), volumes: draft.volumes,
-            startsWhenReady: wanted.start ?? false, protection: original.protection == .off ? .off : .auto)
+        var definition = MachineDefinition(
+            name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements, preferredServers: [],
+            configuredName: read.configuredName, group: group, hostSettings: api.review.hostSettings(of: read.configuration),
+            volumes: draft.volumes, startsWhenReady: wanted.start ?? false)
+        try spec.complete(&definition)
         return try await MachineHandlers(api: api).create(definition, guest, read, request)
     }
 }
@@ -148,9 +149,9 @@ private struct DraftValues: Sendable {
     }
 
     func draft(for caller: Caller, in state: PoolView) throws(APIRefusal) -> MachineDraftHandlers.TemplatedDraft {
-        let original = try template.map { (name) throws(APIRefusal) in
-            try MachineReading.parse(try state.template(atPath: name).configuration)
-        }
+        let source = try template.map { (name) throws(APIRefusal) in try state.template(atPath: name) }
+        let original = try source.map { (template) throws(APIRefusal) in try MachineReading.parse(template.configuration) }
+        let spec = try MachineSpec.ofTemplate(source?.spec ?? "")
         let base = original?.settings
         var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: nil)
         settings.resize(memory: memory, virtualCPUs: virtualCPUs)
@@ -171,7 +172,7 @@ private struct DraftValues: Sendable {
         try draft.copyDisks(as: .disk, sizes: sizes)
         try draft.addDisks(disks.dropFirst(sizes.count))
         if let cd { try draft.insert(cd: cd) }
-        return MachineDraftHandlers.TemplatedDraft(machine: draft, template: original, notes: notes)
+        return MachineDraftHandlers.TemplatedDraft(machine: draft, template: original, spec: spec, notes: notes)
     }
 }
 

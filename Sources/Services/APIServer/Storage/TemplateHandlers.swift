@@ -40,12 +40,12 @@ struct TemplateHandlers: Handlers {
     func createTemplate(_ request: APIRequest, _ wanted: CreateTemplateRequest) async throws(APIRefusal) -> Reply<TemplateDocument> {
         let name = try MachineReading.name(wanted.name)
         if let text = wanted.description { try ConfigurationEdit.checkDescription(text) }
-        let (draft, imported) = try await draft(of: wanted, named: name, request)
+        let (draft, spec, imported) = try await draft(of: wanted, named: name, request)
         let read = try MachineReading(draft.text, named: name.text)
         let definition = TemplateDefinition(
             name: name, description: wanted.description ?? imported?.description ?? "", configuration: draft.text,
             requirements: read.requirements, volumes: draft.volumes, group: draft.group,
-            hostSettings: api.review.hostSettings(of: read.configuration))
+            hostSettings: api.review.hostSettings(of: read.configuration), spec: spec.text)
         let written = try await writes.write(.createTemplate(definition), for: request)
         let made = try await writes.lookAfter(written) { state, context throws(APIRefusal) in
             var template = try Self.template(name.text)(state, context)
@@ -60,7 +60,7 @@ struct TemplateHandlers: Handlers {
     /// Writes the configuration of a template, whose disks are copied from a machine or imported from a package.
     private func draft(
         of wanted: CreateTemplateRequest, named name: TemplateName, _ request: APIRequest
-    ) async throws(APIRefusal) -> (MachineDraft, ImportDocument?) {
+    ) async throws(APIRefusal) -> (MachineDraft, MachineSpec, ImportDocument?) {
         let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         switch (wanted.fromMachine, wanted.fromPackage) {
@@ -71,12 +71,13 @@ struct TemplateHandlers: Handlers {
             ]
             if let surplus = given.first(where: { $0.1 != nil }) { throw .surplusField(surplus.0, with: "`fromPackage`") }
             return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
-                let settings = try ConfigurationEdit.presentSettings(of: try state.machine(atPath: machine))
+                let original = try state.machine(atPath: machine)
+                let settings = try ConfigurationEdit.presentSettings(of: original)
                 var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
                 draft.removeFirstBoot()
                 try draft.leaveOutMedia()
                 try draft.copyDisks(as: .templateDisk)
-                return (draft, ImportDocument?.none)
+                return (draft, MachineSpec(original, naming: state.nameOfServer).forTemplate, ImportDocument?.none)
             }.document
         case (nil, let package?):
             var values = ImportMachineRequest(package: package, name: name.text)
@@ -93,7 +94,7 @@ struct TemplateHandlers: Handlers {
                 try MachineImport(choices, by: caller, state)
             }.document
             if let obstacle = plan.obstacle { throw obstacle }
-            return (plan.draft, plan.document)
+            return (plan.draft, MachineSpec(), plan.document)
         default:
             throw APIRefusal(
                 .badRequest, cause: "A template needs exactly one source.", remedy: "Send either `fromMachine` or `fromPackage`.")

@@ -46,7 +46,8 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     @Flag(help: "Only show what would be adopted, and what would be skipped.")
     var dryRun = false
     @Option(
-        help: ArgumentHelp("The group to share the adopted objects with (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp(
+            "The group to share the adopted objects with (default: their former group, or your only group).", valueName: "group"),
         completion: .groupNames)
     var group: String?
     @Option(help: ArgumentHelp("Adopt only this raw disk or ISO file, whoever has made it.", valueName: "path"))

@@ -1,0 +1,292 @@
+import AgentPorts
+import APIDocuments
+import Backups
+import FoundationEssentials
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@testable import Adoption
+@testable import APIServer
+@testable import MachineDrafts
+@testable import PoolRequests
+@testable import Restores
+
+/// Each stored property must differ from `blank`, and must have come back. So a new property fails until it is saved, or is an exception.
+private func expectWhole<Object>(
+    _ original: Object, _ returned: Object, blank: Object, except exceptions: String = "", at place: SourceLocation = #_sourceLocation
+) {
+    func properties(_ object: Object) -> [String: AnyHashable?] {
+        Dictionary(uniqueKeysWithValues: Mirror(reflecting: object).children.map { ($0.label ?? "", $0.value as? AnyHashable) })
+    }
+    let skipped = Set(exceptions.split(separator: " ").map { String($0) })
+    let values = properties(original).filter { !skipped.contains($0.key) }
+    let unset = values.keys.filter { values[$0] == properties(blank)[$0] }
+    let lost = values.keys.filter { values[$0] != properties(returned)[$0] }
+    #expect(unset.isEmpty, "Give these properties a value in this test: \(unset)", sourceLocation: place)
+    #expect(lost.isEmpty, "Add these properties to the spec: \(lost)", sourceLocation: place)
+}
+
+@Suite("Every setting takes every way")
+struct SpecTests {
+    /// The pool finds these by itself. `nextStart` becomes a part of the vm.cfg, which has `configuredName` and `requirements` too.
+    private static let facts = """
+        id configuration configuredName requirements nextStart bootedAt phase cause lastServer ports portsChangedAt awaitedStart lastCrash \
+        leftovers migratedAt epoch tagDigest createdAt changedAt
+        """
+    private static let root = Caller.server(ServerID(1))
+
+    private let old: StorageScene
+    private let new: StorageScene
+
+    init() async throws {
+        old = try await Self.pool()
+        new = try await Self.pool()
+        try await apply(Self.shop(GroupQuota(memory: Mebibytes(512), virtualCPUs: 4, disk: Mebibytes(900))), to: old)
+        try await apply(Self.membership(), to: old)
+        let body = """
+            {"name": "db", "memoryMiB": 64, "disks": [{"sizeMiB": 8}, {"sizeMiB": 8}], "repository": "main", "networks": ["xenbr0"],
+            "group": "shop", "preferredServers": ["beta"], "autostart": false, "startOrder": 2, "startDelaySeconds": 7, "protect": "off",
+            "tags": ["env=a\u{2028}b"], "firewall": ["tcp:22"],
+            "interfaces": [{"addresses": ["10.0.9.5/24"], "gateways": ["10.0.9.1"], "sharedAddresses": ["10.0.9.6"], "trusted": true}],
+            "cloudInit": {"hostName": "h", "user": "anna", "keys": ["\(NetworkRouteTests.key)"], "nameServers": ["10.0.9.2"],
+            "userData": "#!secret"}}
+            """
+        try await old.end(try await old.createMachine(body).task)
+        let id = try await machine("db", in: old).id
+        try await apply(.machine(.numbered(id), .assign(owner: .named("ulla"), group: nil)), to: old)
+        try await apply(.lockMachine(id, isOn: true), to: old)
+    }
+
+    private static func pool() async throws -> StorageScene {
+        let pool = try await StorageScene()
+        for server in await pool.scene.gateway.state.activeServers {
+            let hello = ServerHello(
+                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
+                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
+            await pool.scene.gateway.apply(.hello(hello), .server(server.id))
+        }
+        await pool.scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
+        await pool.scene.gateway.apply(.backup(.putTarget(try vault(), isNew: true)), Scene.admin)
+        return pool
+    }
+
+    private static func vault() throws -> BackupTargetDefinition {
+        let access = BackupAccess(address: "/backup", key: "the key of the vault")
+        return BackupTargetDefinition(name: try #require(BackupName("vault")), access: access, identity: String(repeating: "a", count: 64))
+    }
+
+    /// The group is the same entry in both pools, so it has the same number.
+    private static func shop(_ quota: GroupQuota = GroupQuota()) throws -> PoolCommand {
+        .createGroup(GroupDefinition(name: try #require(GroupName("shop")), quota: quota))
+    }
+
+    private static func membership() throws -> PoolCommand {
+        .account(.named("ulla"), .setGroups(add: [.named(try #require(GroupName("shop")))], remove: []))
+    }
+
+    private func view(_ pool: StorageScene) async -> PoolView { PoolView(await pool.scene.gateway.state, seenBy: .everything) }
+
+    private func apply(_ command: PoolCommand?, to pool: StorageScene, at place: SourceLocation = #_sourceLocation) async throws {
+        let outcome = await pool.scene.gateway.apply(try #require(command, sourceLocation: place), Scene.admin)
+        let isDone = if case .done = outcome { true } else { false }
+        try #require(isDone, "\(outcome)", sourceLocation: place)
+    }
+
+    private func endJobs(of pool: StorageScene) async throws {
+        for task in await pool.scene.gateway.state.storageJobs.keys { try await pool.end(task.number, StorageFindings(size: Mebibytes(8))) }
+    }
+
+    private func machine(_ name: String, in pool: StorageScene) async throws -> VirtualMachine {
+        let machines = await view(pool).machinesInOrder
+        return try #require(machines.first { $0.name.text == name })
+    }
+
+    private func stored<Saved: Codable>(_ saved: Saved) throws -> Saved {
+        try APIJSON.decode(Saved.self, from: Data(try APIJSON.bytes(of: saved)))
+    }
+
+    private func backup() async throws -> MachineRestore {
+        let db = try await machine("db", in: old)
+        let subject = BackupSubject(kind: .machine, identifier: db.uuid, name: "db", labels: ["groupName": "shop", "ownerName": "ulla"])
+        let disks = ["xvda", "xvdb"].map { StoredBackup.Disk(name: $0, bytes: 8 << 20, dataBytes: 0) }
+        let backup = StoredBackup(id: String(repeating: "b", count: 64), subject: subject, time: .zero, sequence: 1, disks: disks)
+        let source = RestoreSource(ListedBackup(backup, at: try Self.vault().name))
+        return try MachineRestore(source, try stored(SavedMachine(db, await view(old))), repository: nil, await view(new), .none)
+    }
+
+    private func expectSettings(in returned: VirtualMachine, except exceptions: String = "") async throws {
+        let db = try await machine("db", in: old)
+        let plain = MachineDefinition(
+            name: try #require(VirtualMachineName("x")), uuid: StorageScene.main, configuration: "", requirements: db.requirements,
+            preferredServers: [])
+        expectWhole(db, returned, blank: VirtualMachine(id: db.id, plain, preferredServers: []), except: "\(Self.facts) \(exceptions)")
+        guard exceptions.isEmpty else { return }
+        expectWhole(db.autostart, returned.autostart, blank: AutostartSettings())
+        expectWhole(try #require(db.cloudInit), try #require(returned.cloudInit), blank: CloudInit(for: db.name))
+        expectWhole(db.requirements.interfaces[0].settings, returned.requirements.interfaces[0].settings, blank: InterfaceSettings())
+    }
+
+    @Test("a machine comes back whole from its backup")
+    func restoresMachine() async throws {
+        for command in [try Self.shop(), try Self.membership()] { try await apply(command, to: new) }
+        var restore = try await backup()
+
+        try await apply(restore.newMachine(named: nil, group: nil, by: Self.root), to: new)
+
+        try await expectSettings(in: machine("db", in: new))
+    }
+
+    @Test("an adoption and then a restore bring back a whole machine, also if one of its disks is lost")
+    func adoptsMachine() async throws {
+        let former = await view(old)
+        let disk = try #require(former.volumes(of: try await machine("db", in: old)).first)
+        let repository = try #require(former.repository(disk.repository))
+        var writer = DescriptionWriter()
+        let texts = writer.descriptions(for: [repository], in: former)[repository.id] ?? [:]
+        var file = StoredFile(file: disk.file, bytes: 8 << 20, allocatedBytes: 0, changed: .zero)
+        file.label = disk.label
+        let empty = await view(new)
+        var plan = AdoptionPlan(of: repository, for: nil, .none)
+        try plan.add(AdoptionPlan.Content(survey: RepositorySurvey(files: [file]), descriptions: texts), [], empty)
+        var trial = plan
+        trial.review(confirmed: nil, empty)
+        let code = try #require(trial.steps.first?.document.confirmation)
+
+        for group in plan.newGroups(of: 0) { try await apply(group, to: new) }
+        try await apply(plan.command(of: 0, confirmed: [code], empty), to: new)
+        try await endJobs(of: new)
+        try await expectSettings(in: machine("db", in: new), except: "owner cloudInit")
+        let saved = try stored(SavedPool(await old.scene.gateway.state))
+        for object in [LostObject.group(saved.groups[0]), .unsaved(saved.machines[0])] {
+            try await apply(object.completion(in: view(new), by: Self.root, described: [])?.command, to: new)
+        }
+        let adopted = try await machine("db", in: new)
+        var restore = try await backup()
+        try await apply(.lockMachine(adopted.id, isOn: false), to: new)
+        for command in try restore.complete(adopted) { try await apply(command, to: new) }
+        try await apply(.lockMachine(adopted.id, isOn: true), to: new)
+        try await endJobs(of: new)
+
+        let db = try await machine("db", in: new)
+        try await expectSettings(in: db)
+        #expect(db.requirements.diskPaths == ["/OVS/disks/db-disk1.img", "/OVS/disks/db-disk2-restored.img"])
+        #expect(!texts.values.joined().contains("secret"))
+    }
+
+    @Test("a clone and a machine from a template get the firewall, but no address, tag or lock")
+    func copiesMachine() async throws {
+        _ = try await old.scene.send("POST", "/v1/vms/db/clone", #"{"name": "clone"}"#)
+        try await endJobs(of: old)
+        _ = try await old.scene.send("POST", "/v1/templates", #"{"name": "gold", "fromMachine": "db"}"#)
+        try await endJobs(of: old)
+        _ = try await old.createMachine(#"{"name": "child", "template": "gold"}"#)
+
+        let clone = try await machine("clone", in: old)
+        let child = try await machine("child", in: old)
+        let own = "name uuid owner group tags isLocked cloudInit"
+        try await expectSettings(in: clone, except: own)
+        try await expectSettings(in: child, except: "\(own) preferredServers autostart protection")
+        for copy in [clone, child] { #expect(copy.tags.isEmpty && !copy.isLocked && copy.requirements.heldAddresses.isEmpty) }
+        #expect(clone.cloudInit?.hostName == "clone" && clone.cloudInit?.user == "anna")
+        #expect(child.cloudInit?.hasLogin == false)
+    }
+
+    @Test("groups, networks, rules, plans and targets come back whole")
+    func restoresObjects() async throws {
+        let db = try await machine("db", in: old)
+        let tags = [try #require(TagSelector("env=prod"))]
+        let network = """
+            {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"mtu": 1400, "everyone": true, "addGroups": ["shop"],
+            "ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "nameServers": ["10.0.20.2"], "firewall": {"add": ["tcp:80"]}}}
+            """
+        _ = try await old.scene.send("POST", "/v1/networks", network)
+        let rule = RuleDefinition(
+            name: try #require(RuleName("apart")), kind: .antiAffinity, strength: .soft, machines: [db.name], tags: tags)
+        var plan = BackupPlanDefinition(
+            name: try #require(BackupName("nightly")), tags: tags,
+            schedule: BackupSchedule(minuteOfDay: 5, everyHours: 12, days: 63, timeZone: "Europe/Berlin"), targets: [try Self.vault().name],
+            retention: BackupRetention(last: 1, daily: 2, weekly: 3, monthly: 4))
+        plan.machines = [db.uuid]
+        plan.groups = [try #require(db.group)]
+        plan.freezes = true
+        plan.notifies = true
+        plan.restoreTest = BackupTestSettings(consoleText: "ready", timeoutSeconds: 20)
+        plan.alertAfterHours = 99
+        var target = try Self.vault()
+        target.access.compresses = false
+        target.access.bandwidth = 50
+        for command in [PoolCommand.createRule(rule), .backup(.putPlan(plan, isNew: true))] { try await apply(command, to: old) }
+        let former = await view(old)
+        let saved = try stored(SavedPool(await old.scene.gateway.state))
+
+        var reading = LostObjectReading(former, RestorePoolRequest(target: "vault"))
+        try await apply(reading.command(saved.groups[0]), to: new)
+        for network in saved.networks ?? [] { try await apply(NetworkHandlers.command(network), to: new) }
+        guard case .createRule(let sameRule)? = try reading.command(saved.rules[0], with: saved.machines),
+            case .backup(.putPlan(let samePlan, _))? = try reading.command(saved.plans[0])
+        else { throw Scene.Unexpected.stream }
+        let sameTarget = try stored(SavedPool.Target(target)).completing(Self.vault())
+
+        let state = await view(new)
+        let group = try #require(former.groups.values.first)
+        let sameGroup = try #require(state.groups.values.first)
+        expectWhole(
+            group, sameGroup, blank: AccountGroup(id: group.id, name: try #require(GroupName("x")), quota: GroupQuota()),
+            except: "id bin changedAt")
+        expectWhole(group.quota, sameGroup.quota, blank: GroupQuota())
+        let lan = try #require(former.network("lan"))
+        expectWhole(
+            lan, try #require(state.network("lan")), blank: Network(id: lan.id, name: try #require(NetworkName("x")), kind: .private),
+            except: "id changedAt")
+        expectWhole(rule, sameRule, blank: RuleDefinition(name: try #require(RuleName("x")), kind: .affinity, strength: .hard))
+        let blank = BackupPlanDefinition(
+            name: target.name, tags: [], schedule: BackupSchedule(minuteOfDay: 0), targets: [], retention: BackupRetention())
+        expectWhole(plan, samePlan, blank: blank, except: "isOn")
+        expectWhole(plan.schedule, samePlan.schedule, blank: blank.schedule)
+        expectWhole(plan.retention, samePlan.retention, blank: blank.retention)
+        expectWhole(try #require(plan.restoreTest), try #require(samePlan.restoreTest), blank: BackupTestSettings())
+        expectWhole(target, sameTarget, blank: try Self.vault(), except: "name folder identity lockDays isReadOnly")
+        // The mirror of this type hides its secrets, so only its size shows a new property.
+        #expect(MemoryLayout<BackupAccess>.size == 7 * MemoryLayout<String>.size + 3 * 8, "Add the new setting to SavedPool.Target.")
+    }
+
+    @Test("the pool's settings come back whole and only once, and the dangerous ones need a confirmation")
+    func restoresSettings() async throws {
+        var settings = PoolSettings()
+        settings.overcommitRatio = 9
+        settings.capacity = settings.capacity.changed(
+            by: CapacityChange(admission: .refuse, isBalanceAutomatic: true, balanceThreshold: 30, balanceQuietSeconds: 70))
+        settings.voterLimit = 3
+        settings.voters = [ServerID(1)]
+        settings.voterReplacement = .seconds(77)
+        settings.allowedDiskPaths = ["/srv/users"]
+        settings.availability.isOn = false
+        settings.availability.leaseMilliseconds = 45_000
+        settings.availability.slotChoice = .none
+        settings.requiresSecondFactor = true
+        let alerts = try AlertSettings().applying(
+            AlertSettingsChange(
+                mailTo: ["a@example.org"], mailFrom: "b@example.org", mailServer: "smtps://mail", mailUser: "b", mailPassword: "secret",
+                webhook: "https://hook/secret", proxy: "http://proxy"))
+        let parts = LostSettings.all(of: try stored(SavedSettings(settings, alerts, await view(old))))
+
+        var confirmed: [LostSettings.Part] = []
+        for lost in parts {
+            let state = await view(new)
+            let command = try #require(lost.command(in: state))
+            if try ReturnReview(command, state, .none).confirmation != nil { confirmed.append(lost.part) }
+            try await apply(command, to: new)
+        }
+
+        let state = await view(new)
+        expectWhole(settings, state.settings, blank: PoolSettings(), except: "availability changedAt")
+        expectWhole(settings.capacity, state.settings.capacity, blank: CapacitySettings())
+        expectWhole(settings.availability, state.settings.availability, blank: AvailabilitySettings(), except: "slots termsChangedAt")
+        #expect(await new.scene.gateway.state.alerts.settings == alerts)
+        #expect(confirmed == [.availability, .slots, .alerts, .diskPaths])
+        #expect(parts.compactMap { $0.command(in: state) }.isEmpty)
+        // The mirror of this type hides its secrets, so only its size shows a new property.
+        #expect(MemoryLayout<AlertSettings>.size == MemoryLayout<SavedSettings.Alerts>.size)
+    }
+}
