@@ -2,6 +2,8 @@
 """Plants each kind of fault in a history, and expects the judge to find it."""
 import unittest
 
+from data_truth import BYTES, SETTINGS, SIZE, Verdict
+from data_world import Moment
 from judge import judge, pairs
 from truth import ROWS
 
@@ -151,6 +153,25 @@ class TruthTests(unittest.TestCase):
     def test_only_conditions_at_the_same_time_are_a_pair(self):
         events = history(broken(5, 20, ["alpha"], "deaf"), broken(10, 30, ALL, "slots-cut"), broken(40, 50, ["alpha"], "stalled"))
         self.assertEqual(pairs(events), {("deaf", "slots-cut of all"): 1})
+
+
+class DataTests(unittest.TestCase):
+    def rows(self, disks, settings):
+        verdict = Verdict(show=lambda _: None)
+        verdict.compare("web", Moment({"xvda": b"data"}, {"locked": True}), Moment(disks, settings))
+        self.assertEqual(verdict.report(is_full=False), 1 if verdict.findings else 0)
+        return set(verdict.findings)
+
+    def test_each_difference_has_its_row(self):
+        self.assertEqual(self.rows({"xvda": b"data"}, {"locked": True}), set())
+        self.assertEqual(self.rows({"xvda": b"date"}, {"locked": True}), {BYTES})
+        self.assertEqual(self.rows({}, {"locked": True}), {BYTES})
+        self.assertEqual(self.rows({"xvda": b"data\0"}, {"locked": True}), {SIZE})
+        self.assertEqual(self.rows({"xvda": b"dat"}, {"locked": True}), {SIZE, BYTES})
+        self.assertEqual(self.rows({"xvda": b"data"}, {}), {SETTINGS})
+
+    def test_a_row_without_a_check_fails_a_full_run(self):
+        self.assertEqual(Verdict(show=lambda _: None).report(is_full=True), 1)
 
 
 if __name__ == "__main__":
