@@ -35,7 +35,7 @@ enum Faults {
             [
                 "ciphertext verification failed", "repository contains errors", "invalid data returned", "not found in repository",
                 "not found in index", "does not match", "is damaged", "is too short", "unexpected eof", "> not found", "readfull(<data/",
-                "loadindex returned errors", "not found in the repository index",
+                "loadindex returned errors", "not found in the repository index", "nonce is invalid",
             ]
         ),
     ]
