@@ -149,7 +149,7 @@ let adapters: [Target] = [
         ]),
     module(
         "BackupStore", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "CLinuxFiles", "SystemBasics"]),
+        mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles", "SystemBasics"]),
     module(
         "DiskImages", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "VMConfigFile", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),

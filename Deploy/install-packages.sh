@@ -11,12 +11,12 @@ firmware=(nasm acpica-tools uuid-dev gcc g++ make patch xz-utils python3 debian-
 case $purpose in
   program) packages=("${program[@]}") ;;
   # For `make demo`, which makes a backup.
-  demo) packages=("${program[@]}" restic) ;;
+  demo) packages=("${program[@]}" restic fuse3 bubblewrap) ;;
   # openssl is the program: a test checks our certificates with it. The tests of the storage download with curl, and make small XFS file
   # systems. The last ones are for the import of disk images and for backups; servers need them, too.
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
-    packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client) ;;
+    packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;
   # For the tests of the completion and of the manual page. bsdutils has script(1).
   shells) packages=(zsh fish mandoc groff-base bsdutils) ;;
   # For `make test-all SUITES=backup-targets`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
@@ -44,7 +44,7 @@ case $purpose in
   debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;
   # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
-  benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup) ;;
+  benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup fuse3 e2fsprogs) ;;
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
   # For Tests/System/Chaos, which gives each server a network namespace.
   chaos) packages=(python3 iproute2 nftables util-linux) ;;

@@ -41,6 +41,24 @@ package final class ResticStore: BackupStorePort {
         try await run(on: target) { (restic) throws(BackupError) in try restic.file(name, of: backup, limit: BackupContent.fileBytes) }
     }
 
+    package func guestFolder(at path: [String], of backup: String, in target: BackupAccess) async throws(BackupError) -> GuestFolder {
+        try await read(backup, in: target) { (disks) throws(BackupError) in try GuestTree(disks: disks).folder(at: path) }
+    }
+
+    package func guestFile(at path: [String], of backup: String, in target: BackupAccess) async throws(BackupError) -> GuestFile {
+        try await read(backup, in: target) { (disks) throws(BackupError) in
+            let file = try GuestTree(disks: disks).file(at: path)
+            try file.reader.requireReadable(file.node, VolumeView(volume: file.volume, disks: disks))
+            guard file.node.bytes <= FoundFile.partBytes else {
+                return GuestFile(bytes: file.node.bytes) { try await self.send(file, of: backup, in: target, to: $0) }
+            }
+            // A small file needs no second mount.
+            var content: [UInt8] = []
+            try file.copy(from: disks) { content += $0 }
+            return GuestFile(bytes: file.node.bytes) { [content] in try await $0(content) }
+        }
+    }
+
     package func restore(
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool,
         progress: @escaping @Sendable (Int) -> Void
@@ -93,6 +111,41 @@ package final class ResticStore: BackupStorePort {
         try await run(on: target) { (restic) throws(BackupError) in try restic.bucket?.extendLocks() }
     }
 
+    /// The thread that reads is at most two parts ahead of the receiver.
+    private func send(
+        _ file: FoundFile, of backup: String, in target: BackupAccess, to receive: @Sendable ([UInt8]) async throws -> Void
+    ) async throws {
+        let (parts, writer) = AsyncStream.makeStream(of: [UInt8].self)
+        let room = DispatchSemaphore(value: 0)
+        // Dispatch ends the program if a semaphore is freed below its first value.
+        room.signal()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                defer { writer.finish() }
+                try await self.read(backup, in: target) { (disks) throws(BackupError) in
+                    try file.copy(from: disks) { (part) throws(BackupError) in
+                        while room.wait(timeout: .now() + .milliseconds(100)) == .timedOut { try disks.call.stop.check() }
+                        writer.yield(part)
+                    }
+                }
+            }
+            for await part in parts {
+                try await receive(part)
+                room.signal()
+            }
+            try await group.waitForAll()
+            try Task.checkCancellation()
+        }
+    }
+
+    private func read<Value: Sendable>(
+        _ backup: String, in target: BackupAccess, _ work: @escaping @Sendable (BackupDisks) throws(BackupError) -> Value
+    ) async throws(BackupError) -> Value {
+        try await run(on: target) { (restic) throws(BackupError) in
+            try MountedBackup.with(backup, restic) { (mount) throws(BackupError) in try work(try BackupDisks(mount)) }
+        }
+    }
+
     private func run<Value: Sendable>(
         on target: BackupAccess, _ work: @escaping @Sendable (Restic) throws(BackupError) -> Value
     ) async throws(BackupError) -> Value {
@@ -131,6 +184,8 @@ package struct BackupStoreSettings: Sendable {
     package var stallLimit = Duration.seconds(300)
     /// The same for the calls that a person may wait for: opening a target, and listing its backups.
     package var answerLimit = Duration.seconds(45)
+    /// The time to list a folder of a guest, to find a file, or to pass on the next mebibyte of it.
+    package var fileLimit = Duration.seconds(120)
 
     package init(folder: String) { self.folder = folder }
 }

@@ -24,14 +24,19 @@ struct StoreCall {
     }
 }
 
-/// Tells a call that its task was cancelled.
+/// Tells a call that its task was cancelled, or that its time is over.
 final class CallStop: Sendable {
     private let isSet = Atomic(false)
+    private let deadline = Mutex<ContinuousClock.Instant?>(nil)
+
+    /// Gives the call this much time from now on.
+    func allow(_ time: Duration) { deadline.withLock { $0 = .now + time } }
 
     func set() { isSet.store(true, ordering: .relaxed) }
 
     func check() throws(BackupError) {
         if isSet.load(ordering: .relaxed) { throw BackupError(.cancelled) }
+        if let end = deadline.withLock({ $0 }), end <= .now { throw BackupError(.unreadable, "the reading takes too long") }
     }
 }
 

@@ -56,7 +56,8 @@ extension VolumeError {
             self.init(.other, "The key or the credentials for the backup target \"\(source.target)\" are no longer right. \(check)")
         case .wrongClock: self.init(.other, "The clocks of this server and of the backup target differ. Correct them, then try again.")
         case .local: self.init(.other, "\(server) cannot run restic, or cannot write \(disk). Run `ovm doctor` on that server.")
-        case .invalid, .unfit, .targetFull, .locked, .cancelled, .other: self.init(.other, "\(server) cannot read \(disk). \(check)")
+        case .invalid, .unfit, .targetFull, .locked, .cancelled, .noSuchPath, .unreadable, .other:
+            self.init(.other, "\(server) cannot read \(disk). \(check)")
         }
     }
 }

@@ -137,6 +137,8 @@ package enum APILimits {
     /// The requests that read a file of a backup at once. Each one runs restic, which loads the index of the target.
     package static let backupReads = 6
     package static let backupReadsOfPrincipal = 2
+    /// The same for the folders and files of guests. Long downloads must not keep restores from beginning.
+    package static let backupFileReads = 4
     /// The elements of the pool's state in one answer, and their approximate bytes.
     package static let stateElements = 10_000
     package static let stateBytes = 4 * 1_024 * 1_024

@@ -142,7 +142,7 @@ extension BackupError {
         case .locked: .backupTargetLocked(targetDetail: detail)
         case .damaged, .notFound: .backupTargetDamaged(targetDetail: detail)
         case .local, .destinationFull: .backupServerFails(targetDetail: detail)
-        case .invalid, .cancelled, .other: .backupTargetFails(targetDetail: detail)
+        case .invalid, .cancelled, .noSuchPath, .unreadable, .other: .backupTargetFails(targetDetail: detail)
         }
     }
 }

@@ -35,6 +35,14 @@ package protocol BackupStorePort: Sendable {
     /// Reads a small file of `BackupContent.files`. Its bytes come from outside: check them like any other input.
     func file(_ name: String, of backup: String, in target: BackupAccess) async throws(BackupError) -> [UInt8]
 
+    /// Lists a folder on the disks of a backup. A path begins with the name of a volume, and the empty path lists the volumes.
+    ///
+    /// - Parameter backup: all 64 digits.
+    func guestFolder(at path: [String], of backup: String, in target: BackupAccess) async throws(BackupError) -> GuestFolder
+
+    /// Finds a regular file in the same way.
+    func guestFile(at path: [String], of backup: String, in target: BackupAccess) async throws(BackupError) -> GuestFile
+
     /// Writes a disk into an existing file or device of at least the disk's size, and syncs it. A missing or damaged piece is an error.
     /// After an error the content of `path` is incomplete.
     ///
@@ -273,6 +281,10 @@ package struct BackupError: Error, Hashable, Sendable {
         case locked
         /// The target has no such backup, or the backup has no such disk or file.
         case notFound
+        /// The guest's volumes have nothing of the wanted kind at this path.
+        case noSuchPath
+        /// The guest's data cannot be read within the limits. The backup may be sound.
+        case unreadable
         /// Data at the target is missing or wrong.
         case damaged
         /// The destination of a restore has no space.

@@ -4,6 +4,7 @@ import { get, part, request } from "../base/api.js";
 import { arrival } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, fullMoment, size, taskWord, withRemedy } from "../base/words.js";
+import { FilesDialog } from "./backup-files.js";
 import { Button, Card, ProblemBox, Progress, Time, useReading } from "./basics.js";
 import { Confirmation, attempt } from "./confirmation.js";
 import { Check, Dialog, Field, FormDialog, Menu } from "./dialog.js";
@@ -218,7 +219,8 @@ export function BackupList({ view, vm }) {
   /** @param {API.Backup} backup @returns {MenuItem[]} */
   const menu = (backup) => [
     ["Restore", "history", () => setDialog({ Shown: RestoreDialog, backup })],
-    backup.kind === "machine" && backup.disks.length > 0 && ["Attach a disk", "storage", () => setDialog({ Shown: AttachDialog, backup }), "", "To fetch single files"],
+    backup.disks.length > 0 && ["Browse files", "download", () => setDialog({ Shown: FilesDialog, backup }), "", "Download a single file"],
+    backup.kind === "machine" && backup.disks.length > 0 && ["Attach a disk", "storage", () => setDialog({ Shown: AttachDialog, backup }), "", "To fetch many files"],
     backup.vm && ["Test", "done", () => setDialog({ Shown: TestDialog, backup }), "", "Boot a copy without a network"],
     ((!backup.plan && backup.kind === "machine") || mayAct(session, "administrator")) && ["Delete", "trash", () => setDialog({ Shown: DeleteDialog, backup }), "danger"],
   ];

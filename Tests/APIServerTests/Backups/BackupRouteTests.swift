@@ -84,6 +84,9 @@ struct BackupRouteTests {
         try #require(try await scene.send("POST", "/v1/accounts/admin/tokens", token).status == 201)
 
         #expect(try await scene.send("POST", "/v1/backups/77777777/attach", #"{"vm": "secret"}"#, as: "weak").status == 403)
+        for path in ["/v1/backups/77777777/files", "/v1/backups/77777777/content?path=/xvda/a"] {
+            #expect(try await scene.send("GET", path, as: "weak").status == 403)
+        }
     }
 
     @Test("a user's manual backups have a limit for each machine, and one for all deleted machines of the group")

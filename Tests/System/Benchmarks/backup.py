@@ -11,7 +11,7 @@ All programs have their default settings, and encrypt. The bytes that they read 
 large disk repeats most of its data. That shortens the first backups, which are not measured. The hosts are simulated, so the guest is a
 thread that writes to the disk's file. Its waits lack the time that `dmsetup` takes. Prints a table, and writes it as JSON with --json.
 """
-import argparse, json, mmap, os, random, shutil, signal, subprocess, sys, tempfile, time
+import argparse, glob, json, mmap, os, random, shutil, signal, subprocess, sys, tempfile, time
 
 import bench, storage
 from storage import MEBIBYTE, run
@@ -134,6 +134,25 @@ class Contest:
             sizes.append(sum(map(os.path.getsize, files(f"{self.targets.path}/clones"))) / MEBIBYTE)
         return [row(f"space for the backups of {CLONES} clones", "MiB", sizes[-1], "one of them", sizes[0], most=1.5)]
 
+    def one_file(self):
+        """The disk is full of old data, with ext4 on top. restic's cache is that of a server which has never seen the target."""
+        path, tree, content = self.path("daily"), f"{self.options.folder}/tree", os.urandom(20_000)
+        os.makedirs(f"{tree}/home/anna/letters")
+        with open(f"{tree}/home/anna/letters/offer", "wb") as file:
+            file.write(content)
+        self.ovm("vm", "stop", "daily", "--force")
+        run("mke2fs", "-qF", "-t", "ext4", "-E", "nodiscard", "-d", tree, path)
+        self.back_up("daily", "daily")
+        backup = self.pool.ask("GET", "/v1/backups?vm=daily")["backups"][-1]
+        for cache in glob.glob(f"{self.pool.folder}/**/backup/cache", recursive=True):
+            shutil.rmtree(cache)
+        wanted = f"/{backup['disks'][0]['name']}/home/anna/letters/offer"
+        seconds = storage.seconds(lambda: self.ovm("backup", "download", backup["id"], wanted, "--to", f"{tree}/copy"))
+        with open(f"{tree}/copy", "rb") as file:
+            if file.read() != content:
+                sys.exit("The file from the backup has wrong bytes.")
+        return [row(f"one file from a backup of {self.options.mebibytes / 1024:g} GiB", "s", seconds, "the limit", 10, most=1)]
+
     def rate(self, path):
         """Returns a guest's writes in a second."""
         os.sync()
@@ -210,7 +229,7 @@ def main():
         started.append(storage.FileSystem(f"{options.folder}/targets", options.mebibytes + 1024))
         started.append(bench.Pool(os.path.abspath(options.program), options.folder))
         contest = Contest(started[2], started[0], started[1], options)
-        rows = contest.daily() + contest.clones() + contest.stalled() + contest.snapshot()
+        rows = contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
         storage.show([line | {"goal": f"{line['ratio']:.3f} {line['goal']}"} for line in rows])
         if options.json:
             with open(options.json, "w") as file:

@@ -1,5 +1,5 @@
 """Backups in the browser alone, with real agents and restic: from the first target to the restore of a lost pool."""
-import json, random, re
+import json, os, random, re, subprocess
 from pathlib import Path
 
 import pytest
@@ -54,8 +54,11 @@ def test_from_the_first_target_to_a_restored_pool(browser, small_pool, tmp_path)
     pool, screen = small_pool()
     pool.run("vm", "create", "clinic", "--memory", "128M", "--disk", "8M")
     pool.run("vm", "tag", "set", "clinic", "env=prod")
-    content = random.Random(1).randbytes(5_000_000).ljust(8 << 20, b"\0")
-    disks(pool, "clinic")[0].write_bytes(content)
+    scan = tmp_path / "guest/scan & 1.png"
+    scan.parent.mkdir()
+    scan.write_bytes(random.Random(1).randbytes(5_000_000))
+    subprocess.run(["/sbin/mke2fs", "-qF", "-t", "ext4", "-d", scan.parent, disks(pool, "clinic")[0]], check=True)
+    content = disks(pool, "clinic")[0].read_bytes()
 
     page = screen.open("backups?tab=targets")
     expect(page.get_by_text("6 machines without a plan")).to_be_visible()
@@ -101,6 +104,18 @@ def test_from_the_first_target_to_a_restored_pool(browser, small_pool, tmp_path)
     answer(page, "Replace the disks of clinic")
     await_restore(page)
     assert disks(pool, "clinic")[0].read_bytes() == content
+
+    # Only root can mount a backup.
+    if os.geteuid() == 0 and os.path.exists("/dev/fuse"):
+        choose(page, "Actions for backup", "Browse files")
+        page.get_by_role("button", name="xvda/").click()
+        with page.expect_download() as file:
+            page.get_by_role("link", name=f"Download {scan.name}").click()
+        assert file.value.suggested_filename == scan.name and Path(file.value.path()).read_bytes() == scan.read_bytes()
+        answer(page, "Done")
+        backup = pool.run("backup", "ls", "clinic", "-o", "name").split()[0]
+        pool.run("backup", "download", backup, f"/xvda/{scan.name}", "--to", str(tmp_path / "saved"))
+        assert (tmp_path / "saved").read_bytes() == scan.read_bytes()
 
     choose(page, "Actions for backup", "Attach a disk")
     page.get_by_label("Machine that gets the disk").fill("copy")

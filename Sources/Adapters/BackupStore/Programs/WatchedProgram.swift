@@ -14,6 +14,8 @@ struct WatchedProgram {
 
     /// The kernel kills the program when the thread that started it ends. The unit would not: it spares the agent's children.
     static let endingWithParent = ["/usr/bin/setpriv", "--pdeathsig", "KILL"]
+    /// For a program that may wait for a client. Its call has a deadline instead.
+    static let noStallLimit = Duration.seconds(Int32.max)
     private static let errorBytes = 16 * 1_024
 
     let words: [String]

@@ -3,7 +3,16 @@ import Glibc
 import Synchronization
 import SystemBasics
 
-/// Shows a `PieceView` to one program, by the kernel's protocol for FUSE (fuse(4), version 7.31).
+/// Files and folders that never change. `PieceView` explains the calls.
+protocol FuseTree: Sendable {
+    func size(of node: PieceView.Node) -> Int64?
+    func time(of node: PieceView.Node) -> UInt64
+    func entries(of node: PieceView.Node) -> [(name: String, node: PieceView.Node)]
+    func find(_ name: String, in node: PieceView.Node) -> PieceView.Node?
+    func read(_ node: PieceView.Node, at offset: Int64, into room: UnsafeMutableRawBufferPointer) throws(BackupError) -> Int
+}
+
+/// Shows a `FuseTree` to one program, by the kernel's protocol for FUSE (fuse(4), version 7.31).
 ///
 /// The program mounts the view in a mount namespace of its own. So the agent never sees the mount, and the mount ends with the program.
 final class FuseServer: Sendable {
@@ -28,11 +37,11 @@ final class FuseServer: Sendable {
 
     /// The connection to the kernel.
     let device: Int32
-    private let view: PieceView
+    private let view: any FuseTree
     private let state = Mutex(State())
 
     /// Starts the thread that answers. The caller must call `disconnect`.
-    init(_ view: PieceView, device path: String) throws(BackupError) {
+    init(_ view: any FuseTree, device path: String) throws(BackupError) {
         self.view = view
         device = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK)
         guard device >= 0 else { throw .system("open \(path)") }

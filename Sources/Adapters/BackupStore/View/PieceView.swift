@@ -4,7 +4,7 @@ import PoolModel
 import Synchronization
 
 /// The content of a backup as a tree of files: `manifest.json`, `vm.cfg`, and pieces such as `xvda/000001/00000300`.
-final class PieceView: Sendable {
+final class PieceView: FuseTree {
     enum Node: Hashable {
         case root
         case file(Int)

@@ -48,6 +48,30 @@ package enum BackupAPI {
             query: [APIParameter("vm", .machineName, "only this machine")], problems: [.notFound])
     }
 
+    // MARK: Files
+
+    package static var listBackupFiles: Endpoint<NoBody, BackupFilesDocument> {
+        Endpoint(
+            .get, "/v1/backups/{id}/files", for: .user, "A folder on the disks of a backup.",
+            """
+            For those who may restore the backup. The folder `/` has the disks, partitions and logical volumes. The answering server reads \
+            ext4, XFS and NTFS within 2 minutes. It follows no links, and replays no journal. Its audit log records each answer.
+            """,
+            query: [APIParameter("path", .printable, "the folder, such as /xvda1/etc; default: /")],
+            problems: [.forbidden, .notFound, .conflict])
+    }
+
+    package static var downloadBackupFile: Endpoint<NoBody, NoDocument> {
+        Endpoint(
+            .get, "/v1/backups/{id}/content", for: .user, "One file on the disks of a backup.",
+            """
+            The rights and the paths are those of `listBackupFiles`. The answer has `Content-Length`. It ends before that length if the \
+            reading fails or the caller loses the permission. The audit log of the answering server records each download.
+            """,
+            kind: .other, query: [APIParameter("path", .printable, "the file, such as /xvda1/etc/hosts", isRequired: true)],
+            media: "application/octet-stream", problems: [.forbidden, .notFound, .conflict])
+    }
+
     // MARK: Targets
 
     package static var listBackupTargets: Endpoint<NoBody, Page<BackupTargetDocument>> {

@@ -38,6 +38,12 @@ package enum BackupText {
         return Listing(table: table, emptiness: list.backups.isEmpty && list.faults.isEmpty ? "There are no backups." : nil)
     }
 
+    package static func listing(of folder: BackupFilesDocument) -> Listing {
+        var table = TextTable([.init("KIND"), .init("SIZE", .right), .init("NAME")])
+        for file in folder.files { table.add([file.kind, file.bytes.map { QuantityText.bytes(max(0, $0)) } ?? "", file.name]) }
+        return Listing(table: table, emptiness: folder.files.isEmpty ? "The folder is empty." : nil)
+    }
+
     package static func listing(of machines: [BackupStatusDocument]) -> Listing {
         var table = TextTable([
             .init("VM"), .init("STATUS", isStatus: true), .init("PLAN"), .init("TARGET"), .init("LAST GOOD"), .init("ID"),
@@ -172,6 +178,14 @@ package enum RecoverySheet {
 extension BackupFaultDocument {
     /// The cause and the advice, for a terminal.
     package var whole: String { cause.followed(by: remedy) }
+}
+
+extension BackupFileDocument: NamedDocument {
+    package var names: [String] { [name] }
+}
+
+extension BackupFilesDocument: NamedDocument {
+    package var names: [String] { files.map(\.name) }
 }
 
 extension BackupListDocument: NamedDocument {

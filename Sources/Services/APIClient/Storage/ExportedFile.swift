@@ -122,7 +122,7 @@ package struct ExportedFile {
         return 0
     }
 
-    private static func failure(_ path: String, _ code: Int32) -> ClientError {
+    static func failure(_ path: String, _ code: Int32) -> ClientError {
         .badRequest(cause: "\(path) cannot be written: \(String(cString: strerror(code))). Choose another place with `--to`.")
     }
 }

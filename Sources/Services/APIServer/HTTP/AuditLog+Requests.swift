@@ -124,6 +124,13 @@ extension AuditLog {
             ])
     }
 
+    /// Records that somebody gets a folder or a file of a backup.
+    func recordReading(_ what: String, _ path: String, of backup: StoredBackup, by principal: Principal, _ request: APIRequest) {
+        record(
+            what, ["account": principal.word, "address": request.host, "request": request.operation, "path": path],
+            and: [Self.fields(of: backup)])
+    }
+
     /// Records a request with a wrong credential.
     ///
     /// - Parameter token: the join token, if the request names one.

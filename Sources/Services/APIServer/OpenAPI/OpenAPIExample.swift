@@ -101,7 +101,7 @@ enum OpenAPIExample {
 
     /// The examples of answers that are not documents of the pool, by operation.
     static let texts: [String: JSONValue] = [
-        "downloadVolume": "the bytes of the file",
+        "downloadVolume": "the bytes of the file", "downloadBackupFile": "the bytes of the file",
         "showConsoleLog": "Debian GNU/Linux 12 web01 hvc0\r\n\r\nweb01 login: ", "health": "ok\n", "readiness": "ready\n",
         "watchPool": "id: 117\ndata: {\"index\":117,\"master\":\"alpha\",\"age\":0,\"gone\":{\"machines\":[12]}}\n\n",
         "listEvents": "retry: 1000\n\nid: 117\nevent: vm-placed\ndata: {\"index\":117,\"ordinal\":0,\"kind\":\"vm-placed\"}\n\n",
@@ -116,6 +116,7 @@ enum OpenAPIExample {
         "ChangeBackupTarget.address": "s3:https://s3.example.org/backups", "AddBackupTarget.key": "7k2m-9qxd-4hfa-c3vt-8wen-1zrb-6jgp-5sy0",
         "timeZone": "Europe/Berlin", "testText": "login:", "BackupDisk.name": "xvda", "BackupFault.code": "backup-target-unreachable",
         "BackupFault.cause": "The backup target does not answer.",
+        "BackupFile.name": "hosts", "BackupFiles.notes": "The guest was running.",
         "Network.name": "shop", "findings": "Frames do not travel between alpha and any other server.",
         "slots": "auto", "slotsPath": "/OVS/.ovm-leases",
         "mailTo": "ops@example.org", "mailFrom": "ovm@example.org", "mailServer": "smtp://mail.example.org:587", "mailUser": "ovm",

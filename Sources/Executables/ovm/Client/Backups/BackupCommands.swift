@@ -18,7 +18,7 @@ struct BackupCommands: AsyncParsableCommand {
             """,
         subcommands: [
             Run.self, List.self, Status.self, Remove.self, BackupRestoreCommand.self, BackupAttachCommand.self, BackupTestCommand.self,
-            BackupTestsCommand.self, BackupTargetCommand.self, BackupPlanCommand.self,
+            BackupTestsCommand.self, BackupFilesCommand.self, BackupDownloadCommand.self, BackupTargetCommand.self, BackupPlanCommand.self,
         ])
 
     struct Run: AsyncParsableCommand {
