@@ -81,7 +81,7 @@ struct BackupFileHandlers: Handlers {
 
     private func source(of request: APIRequest) async throws(APIRefusal) -> Source {
         let backup = try await BackupHandlers(api: api).find(request.parameter("id"), request)
-        guard backup.stored.subject.kind == .machine else {
+        guard backup.stored.subject.kind != .pool else {
             throw APIRefusal(
                 .conflict, cause: "The backup \(backup.stored.id.prefix(8)) describes a pool, and has no files of a guest.",
                 remedy: "Choose the backup of a machine from `ovm backup ls`.")
