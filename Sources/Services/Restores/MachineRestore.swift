@@ -32,6 +32,7 @@ package struct MachineRestore {
         self.review = review
         original = try MachineReading.parse(saved.configuration)
         volumes = try RestoredVolumes(from: source, repository: repository, state)
+        volumes.tagKeys = Set(saved.spec.tags.compactMap { TagSelector($0)?.key.text })
         if source.allowsHoles {
             notes.append("Pieces that cannot be read become zeros. An event lists them for each disk: `ovm event ls`.")
         }
@@ -190,6 +191,7 @@ package struct MachineRestore {
             settings.interfaces[index].mac = nil
         }
         volumes.reservesSpace = true
+        volumes.tagKeys = Set(machine.tags.keys.map(\.text))
         try restoreDisks(&settings, for: machine.name, group: nil, keepsNames: false, present: present.disks)
         // A disk that no backup has must not go to the bin.
         if !keepsDisks, let device = SkippedDisks(of: machine, in: state).devices.first(where: source.has) {
@@ -233,6 +235,7 @@ package struct MachineRestore {
         }
         let present = try ConfigurationEdit.presentSettings(of: machine)
         var settings = present
+        volumes.tagKeys = Set(machine.tags.keys.map(\.text))
         for (index, disk) in present.disks.enumerated() {
             guard let path = disk.hostPath, state.volume(atPathOnServers: path) == nil,
                 let known = saved.disks.first(where: { $0.device == disk.virtualDevice })
@@ -344,6 +347,8 @@ struct RestoredVolumes {
     private(set) var definitions: [VolumeDefinition] = []
     /// Whether all data must fit from the beginning. The figure includes stored zeros, so it must not keep a lost machine from coming back.
     var reservesSpace = false
+    /// The tags of the machine. One may still name a disk that is gone, and backups would leave out a new disk with that name.
+    var tagKeys: Set<String> = []
     private let source: RestoreSource
     private let state: PoolView
     private let wanted: Repository?
@@ -377,7 +382,8 @@ struct RestoredVolumes {
         func isFree(_ name: VolumeName) -> Bool {
             !definitions.contains { $0.name == name } && !state.isTaken(name) && !state.isTaken(path: path(name))
         }
-        guard let name = name.flatMap(VolumeName.init).flatMap({ isFree($0) ? $0 : nil }) ?? numbered.first(where: isFree) else {
+        func isFit(_ name: VolumeName) -> Bool { isFree(name) && !tagKeys.contains("no-backup.\(name.text)") }
+        guard let name = name.flatMap(VolumeName.init).flatMap({ isFree($0) ? $0 : nil }) ?? numbered.first(where: isFit) else {
             throw APIRefusal(
                 .conflict, cause: "The pool found no free name for a disk of \(APIRefusal.shown(owner)).",
                 remedy: "Delete a disk with a similar name, if you no longer need it.")

@@ -82,6 +82,19 @@ struct HostileBackupTests {
         #expect(change.requirements.diskPaths == ["/OVS/disks/db-disk3.img", "/OVS/disks/db-disk2.img"] && restore.notes.count == 1)
     }
 
+    @Test("a restored disk gets no name that the backups of its machine leave out")
+    func avoidsSkippedName() async throws {
+        var machine = web
+        let key = try #require(TagKey("no-backup.web-disk2"))
+        machine.tags[key] = ""
+        var restore = try await restore("disk = ['/a,raw,xvda,w']")
+
+        let command = try restore.replace(machine, keepsDisks: false)
+
+        guard case .restore(.replace(_, let change, _, _)) = command else { throw Scene.Unexpected.stream }
+        #expect(change.requirements.diskPaths == ["/OVS/disks/web-disk3.img"])
+    }
+
     @Test("the copy of a test has no network and no device of a server, and a foreign kernel needs an administrator")
     func isolatesTest() async throws {
         var restore = try await restore(Self.hostile + "\nkernel = '/etc/shadow'")
