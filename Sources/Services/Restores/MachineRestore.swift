@@ -130,8 +130,8 @@ package struct MachineRestore {
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
                     formerRepository: known?.repository, group: group, isFirstBoot: known?.isFirstBoot == true)
-            } else if !disk.isCDROM, let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }) {
-                // The disk may have moved since the backup has left it out.
+            } else if let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }), !disk.isCDROM || !kept.isCDROM {
+                // The disk may have moved since the backup has left it out, or may have taken the place of a CD drive.
                 disk = kept
                 notes.append("The machine keeps \(disk.virtualDevice) as it is now, because the backup does not have it.")
             } else if disk.target.isEmpty || present.contains(disk) {

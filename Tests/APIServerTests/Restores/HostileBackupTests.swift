@@ -65,15 +65,15 @@ struct HostileBackupTests {
         #expect(change.requirements.interfaces.map(\.address) == web.requirements.interfaces.map(\.address))
     }
 
-    @Test("a restore in place keeps a disk that the backup has left out, also after its move")
-    func keepsSkippedDisk() async throws {
+    @Test("a restore in place keeps a disk that the backup has left out, also after its move", arguments: ["w", "r,devtype=cdrom"])
+    func keepsSkippedDisk(former: String) async throws {
         _ = try await pool.createMachine(
             #"{"name": "db", "memoryMiB": 64, "disks": [{"sizeMiB": 8}, {"sizeMiB": 8}], "networks": ["xenbr0"]}"#)
         let state = PoolView(await pool.scene.gateway.state, seenBy: .everything)
         var machine = try #require(state.machines.first { $0.name.text == "db" })
         let key = try #require(TagKey("no-backup.db-disk2"))
         machine.tags[key] = ""
-        var restore = try await restore("disk = ['/a,raw,xvda,w', '/former,raw,xvdb,w']")
+        var restore = try await restore("disk = ['/a,raw,xvda,w', '/former,raw,xvdb,\(former)']")
 
         let command = try restore.replace(machine, keepsDisks: false)
 
