@@ -268,7 +268,9 @@ package struct MachineRestore {
         let isPathHeld = state.repositories.contains { StoragePath.isBelow(disk.hostPath ?? "", $0.place.path(of: "")) }
         if isPathHeld, source.has(disk.virtualDevice) { known.volume = "\(former.volume.prefix(80))-restored" }
         let namesake = VolumeName(known.volume).flatMap(state.volume(named:))
-        if let volume = sharedVolume(known, for: disk) ?? namesake.flatMap({ disk.access == .read && mayInsert($0) ? $0 : nil }) {
+        // If an unfinished disk failed, the next run would delete this machine with its adopted disks.
+        let shared = sharedVolume(known, for: disk).flatMap { $0.wasReady ? $0 : nil }
+        if let volume = shared ?? namesake.flatMap({ disk.access == .read && mayInsert($0) ? $0 : nil }) {
             notes.append("\(lost) The machine gets \"\(volume.name)\" instead.")
             return state.path(of: volume)
         }
