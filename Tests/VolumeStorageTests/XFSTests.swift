@@ -175,7 +175,11 @@ struct XFSTests {
         let full = await scene.storage.sightings(of: [scene.place])
         let deleted = await scene.perform(.delete(scene.volume("disks/web.img")), attempt(6))
         #expect(exists(scene.path(deleted.cause == nil ? ".bin/7-1-web" : "disks/web.img")))
-        guard hasRoomInBin else { return }
+        guard hasRoomInBin else {
+            await scene.perform(.move(.discard(scene.volume("disks/web.img"))), attempt(7))
+            #expect(!exists(scene.path("disks/web.img")))
+            return
+        }
         let emptied = await scene.perform(.emptyBin(scene.place), attempt(7))
 
         #expect(full.map(\.free) == [.zero])

@@ -13,6 +13,11 @@ extension FolderEngine {
     }
 
     func delete(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        try delete(volume, as: attempt, needsBin: !volume.label.kind.skipsBin)
+    }
+
+    /// - Parameter needsBin: whether the file stays if the bin has no room for it.
+    func delete(_ volume: VolumePlace, as attempt: StorageAttempt, needsBin: Bool) throws(StorageStop) -> Bool {
         try discardBase(of: volume.label)
         guard let location = try find(volume.file) else { return true }
         for draft in try drafts(of: location) where draft.attempt.isBefore(attempt) { try location.folder.remove(draft.text) }
@@ -23,7 +28,7 @@ extension FolderEngine {
         do throws(StorageStop) { try openBin().take(location, as: volume.binEntry, note) } catch {
             // A full file system may have no room for another name in the bin.
             guard error.failure.kind == .full else { throw error }
-            guard volume.label.kind.skipsBin else {
+            guard !needsBin else {
                 throw .failed(
                     VolumeError(
                         .full,

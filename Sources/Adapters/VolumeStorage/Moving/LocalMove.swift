@@ -33,7 +33,14 @@ struct LocalMove {
     func discard(_ place: VolumePlace) async throws(StorageStop) {
         let (engine, attempt) = (storage.engine(for: place.repository), attempt)
         try await storage.threads.run { (_) throws(StorageStop) in
-            if try engine.delete(place, as: attempt) { try engine.purge(place.binEntry) }
+            // The copy itself may have filled the storage.
+            let isGone: Bool
+            if let folder = engine as? FolderEngine {
+                isGone = try folder.delete(place, as: attempt, needsBin: false)
+            } else {
+                isGone = try engine.delete(place, as: attempt)
+            }
+            if isGone { try engine.purge(place.binEntry) }
         }
     }
 
