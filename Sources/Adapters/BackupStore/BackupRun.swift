@@ -63,12 +63,20 @@ struct BackupRun {
         var receipt = try store(sequence: sequence, parent: parent, replacing: nil)
         if let parent, try hasWrongStamps(&receipt.backup, parent) {
             let first = try completed(receipt)
-            receipt = try store(sequence: sequence + 1, parent: nil, replacing: first.backup.id)
+            do { receipt = try store(sequence: sequence + 1, parent: nil, replacing: first.backup.id) } catch {
+                if error.kind != .cancelled { withdraw(first.backup.id) }
+                throw error
+            }
             receipt.readBytes += first.readBytes
             receipt.addedBytes += first.addedBytes
             receipt.hadWrongStamps = true
         }
         return try completed(receipt)
+    }
+
+    /// Deletes a backup that has failed its audit, and that nothing hides. A check would find it sound. The caller has a better error.
+    private func withdraw(_ id: String) {
+        do { try restic.run(["forget", id]) } catch { return }
     }
 
     /// Nil if all pieces must be read. A damaged parent must not prevent new backups.
