@@ -68,6 +68,15 @@ struct GuestFileTests {
         try await eventually { scene.processes.isEmpty }
     }
 
+    @Test("links and pipes in a forged backup give no bytes")
+    func followsNoLink() throws {
+        let scene = try Scene()
+        try scene.shell("mkdir a && printf x >a/file && ln -s file a/link && ln -s a b && mkfifo a/pipe")
+
+        #expect(MountedBackup.read("a/file", below: scene.folder, at: 0, upTo: 8) == [0x78])
+        for path in ["a/link", "b/file", "a/pipe"] { #expect(MountedBackup.read(path, below: scene.folder, at: 0, upTo: 8) == nil) }
+    }
+
     @Test("a logical volume follows its stripes, and has no bytes with a missing disk, an unknown type or a huge number")
     func mapsLogicalVolumes() {
         let text = """

@@ -53,10 +53,23 @@ final class MountedBackup: Sendable {
 
     /// Reads a part of a file, or less at its end. Nil after any error, because the mount does not give the cause.
     func read(_ name: String, at offset: Int64, upTo count: Int) -> [UInt8]? {
-        guard let root else { return nil }
+        root.flatMap { Self.read("\(backup)/\(name)", below: $0, at: offset, upTo: count) }
+    }
+
+    /// A forged backup can have pipes, and links to the files of this server. So this follows no link, and reads only a regular file.
+    static func read(_ path: String, below folder: String, at offset: Int64, upTo count: Int) -> [UInt8]? {
+        var descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        for name in path.split(separator: "/") where descriptor >= 0 {
+            let inner = openat(descriptor, String(name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+            close(descriptor)
+            descriptor = inner
+        }
+        guard descriptor >= 0 else { return nil }
+        let file = FileStream(descriptor)
+        defer { file.close() }
+        var status = stat()
+        guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
         do {
-            let file = try FileStream(reading: "\(root)/\(backup)/\(name)")
-            defer { file.close() }
             let rest = try file.seekToEnd() - offset
             try file.seek(to: offset)
             return try file.read(upTo: max(1, min(count, Int(rest))))
