@@ -77,6 +77,19 @@ struct GuestFileTests {
         for path in ["a/link", "b/file", "a/pipe"] { #expect(MountedBackup.read(path, below: scene.folder, at: 0, upTo: 8) == nil) }
     }
 
+    @Test("repeated volumes and long keys in the text of a volume group do not multiply its memory")
+    func boundsVolumeGroup() {
+        let volume = "logical_volumes {\nroot {\nstatus = VISIBLE\n}\n}\n"
+        let sections = String(repeating: String(repeating: "s", count: 128) + " {\n", count: 6)
+        let keys = String(repeating: "a =\n", count: 3_000)
+        let ends = String(repeating: "}\n", count: 6)
+
+        let group = VolumeGroup(Array("vg {\n\(volume)\(volume)\(sections)\(keys)\(ends)seqno = 1\n}".utf8))
+
+        #expect(group.volumes(on: [:]).count == 1)
+        #expect(group.sequence == 0)
+    }
+
     @Test("a logical volume follows its stripes, and has no bytes with a missing disk, an unknown type or a huge number")
     func mapsLogicalVolumes() {
         let text = """

@@ -1,25 +1,31 @@
 /// A volume group of a guest, from the text that `pvck --dump metadata` prints.
 struct VolumeGroup {
+    /// Each key repeats the names of its sections, so the keys of a forged text could be 500 times as large as that text.
+    private static let keyBytes = 2 << 20
+
     private let name: String
     /// The words of each value, by a path such as `physical_volumes/pv0/id`.
     private var values: [String: [String]] = [:]
-    private var volumeNames: [String] = []
+    private var volumeNames: Set<String> = []
 
     init(_ text: [UInt8]) {
         var sections: [String] = []
         var group = ""
         var key = ""
+        var room = Self.keyBytes
         for line in text.split(separator: 0x0A) where sections.count < 8 {
             let words = line.split { " \t\",[]".utf8.contains($0) }.map { ToolOutput.name($0.prefix(128)) }
             if words.count == 2, words[1] == "{" {
                 if sections.isEmpty { group = words[0] }
-                if sections.last == "logical_volumes" { volumeNames.append(words[0]) }
+                if sections.last == "logical_volumes" { volumeNames.insert(words[0]) }
                 sections.append(words[0])
             } else if words == ["}"] {
                 _ = sections.popLast()
                 if sections.isEmpty { break }
             } else if words.count >= 2, words[1] == "=" {
                 key = (sections.dropFirst() + [words[0]]).joined(separator: "/")
+                room -= key.utf8.count
+                if room < 0 { break }
                 values[key] = Array(words.dropFirst(2))
             } else {
                 values[key]?.append(contentsOf: words)
@@ -36,7 +42,7 @@ struct VolumeGroup {
     ///
     /// - Parameter physical: the beginnings of the physical volumes, by UUID.
     func volumes(on physical: [String: GuestVolume.Place]) -> [GuestVolume] {
-        volumeNames.filter { values["logical_volumes/\($0)/status"]?.contains("VISIBLE") == true }.prefix(256).map { volume in
+        volumeNames.sorted().filter { values["logical_volumes/\($0)/status"]?.contains("VISIBLE") == true }.prefix(256).map { volume in
             let segments = segments(of: "logical_volumes/\(volume)", physical) ?? []
             let whole = [name, volume].map { $0.replacing("-", with: "--") }.joined(separator: "-")
             return GuestVolume(name: whole, bytes: segments.reduce(0) { $0 + $1.bytes }, segments: segments)
