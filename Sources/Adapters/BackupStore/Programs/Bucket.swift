@@ -129,7 +129,9 @@ final class Bucket {
             "--fail-early", "--connect-timeout", "20", "--max-time", "\(seconds)", "--aws-sigv4", "aws:amz:\(region):s3",
             "--header", "x-amz-content-sha256: \(SHA256Digest(of: body))", "--write-out", "\u{1}%{http_code}\u{1}",
         ]
-        var program = WatchedProgram(words + options + extra, call)
+        // Before 8.4, curl ignores `--max-filesize` for an answer without a length. That answer could fill the disk of the server.
+        let limit = ["prlimit", "--fsize=\(Pack.mostBytes)", "--core=0"]
+        var program = WatchedProgram(limit + words + options + extra, call)
         // curl has its own limit for each request, and its small requests would not count as progress.
         program.stallLimit = .seconds((seconds + 20) * paths.count)
         let (end, bytes) = try program.output(limit: Self.answerBytes)

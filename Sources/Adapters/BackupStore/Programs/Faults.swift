@@ -6,7 +6,7 @@ import SystemBasics
 enum Faults {
     /// The first matching phrase wins. All phrases are in lower case.
     private static let phrases: [(BackupError.Kind, [String])] = [
-        (.local, ["nice: ", "out of memory", "ended by signal", "cannot allocate memory"]),
+        (.local, ["nice: ", "prlimit: ", "out of memory", "ended by signal", "cannot allocate memory"]),
         (.wrongClock, ["requesttimetooskewed", "difference between the request time", " is before 2", "certificate is not yet valid"]),
         (.targetFull, ["no space left", "quota exceeded", "quotaexceeded", "storagefull", "minimum free drive", "minimum free disk"]),
         // SFTP has no code for a full disk, and restic 0.14 does not ask for the free space after a write.
