@@ -125,6 +125,16 @@ struct FolderTests {
         for copy in copies { #expect(status(copy.path).st_size == 1_049_088, "\(copy.file)") }
     }
 
+    @Test("a length that would overflow in a sum is refused")
+    func refusesHugeLength() throws {
+        let path = "/dev/shm/ovm-length-\(UInt64.random(in: 0...UInt64.max))"
+        let file = OpenFile(descriptor: open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600), path: path)
+        unlink(path)
+        try file.setLength(.max)
+
+        #expect(throws: StorageStop.self) { try file.length() }
+    }
+
     @Test("a disk grows and never shrinks")
     func growsDisk() async throws {
         let scene = try await Scene()

@@ -24,6 +24,8 @@ final class OpenFile: Sendable {
     func length() throws(StorageStop) -> Int64 {
         let end = lseek(descriptor, 0, SEEK_END)
         guard end >= 0 else { throw .system("read \(path)", errno) }
+        // The holder of the storage chooses this number, and callers round it up.
+        guard end < 1 << 60 else { throw .system("read \(path)", EFBIG) }
         return Int64(end)
     }
 
