@@ -65,17 +65,19 @@ struct AppealTests {
         #expect(server.pauses[1] == 0)
     }
 
-    @Test("beats on a copy renew the lease only after the master has answered", arguments: [false, true])
-    func distrustsCopy(isAnswered: Bool) {
+    @Test("beats on a copy renew the lease only after a check of that copy, and not after the master's answer", arguments: [false, true])
+    func distrustsCopy(isChecked: Bool) {
         var server = HeldServer.leased(hasStorage: true)
         server.elapse(3_000)
+        let before = server.status.stamp
 
         server.file = 2
         server.elapse(2_000)
-        if isAnswered { server.answer() }
+        server.answer()
+        server.tell(.trustSlots(stamp: isChecked ? server.status.stamp : before))
         server.elapse(30_000)
 
-        #expect(server.status.isFrozen == !isAnswered)
+        #expect(server.status.isFrozen == !isChecked)
     }
 
     @Test("root thaws it, until the storage shows a fence; then root is refused")

@@ -287,6 +287,17 @@ struct ProtectionTests {
         #expect(scene.state.majorityWarning(without: Self.beta, voters: voters)?.code == Message.majorityNeedsServer.code)
     }
 
+    @Test("the pool promises no restart for a server with a copy of the slots, also after its agent has started again")
+    func remembersCopy() throws {
+        var scene = try PoolScene.protected()
+        _ = try scene.runMachine(on: Self.beta)
+        scene.apply(.lease(server: Self.beta, session: scene.session(of: Self.beta), .renewal(.otherStorage)), by: .master(PoolScene.one))
+
+        scene.open(Self.beta, facts: PoolScene.sharedFacts(), format: scene.state.formatVersion)
+
+        #expect(scene.state.protection.obstacleToFencing?.code == Message.alertLeaseOnOtherStorage.code)
+    }
+
     @Test("the pool promises no restart while no holder reaches the slots")
     func admitsLostSlots() throws {
         var scene = try PoolScene.protected()

@@ -62,6 +62,23 @@ import Testing
         #expect(scene.events == [] && scene.pool.report.violations == [])
     }
 
+    @Test("a copy that comes while the others lack the storage renews no lease", arguments: [false, true])
+    func copyInOutage(isMaster: Bool) throws {
+        let scene = try ProtectedScene(.fast)
+        let server = try scene.server(isMaster: isMaster)
+        let others = scene.pool.serversInOrder.map(\.id).filter { $0 != server.id }
+
+        scene.leases.cut(.storage, of: others, milliseconds: 10_000)
+        scene.pool.advance(milliseconds: 4_000)
+        scene.leases.slots.mountCopy(of: try #require(scene.pool.state.leaseTerms?.slots), on: server)
+        scene.pool.advance(milliseconds: 5_900)
+        for each in scene.pool.serversInOrder { scene.pool.crash(each) }
+        for other in others { scene.pool.restart(other) }
+        scene.pool.advance(milliseconds: 80_000)
+
+        #expect(scene.pool.report.violations == [])
+    }
+
     @Test("a server that gets a copy while its agent is down freezes, so its machine runs only elsewhere")
     func copyWithoutAgent() throws {
         let scene = try ProtectedScene(.fast)

@@ -300,7 +300,7 @@ extension HolderNotice {
         case .thawed: "The lease is renewed. The protected domains run again."
         case .thawedByHand: "Root has asked for a thaw. The lease holder renews the lease itself, until the master or the storage is back."
         case .fenceSeen: "The master has begun to fence this server. Only an answer of the master can thaw the protected domains."
-        case .slotsReplaced: "The slots are new, or a copy of the former ones. They renew no lease until the master has answered."
+        case .slotsReplaced: "The slots are new, or a copy of the former ones. They renew no lease until the agent has checked them."
         case .awaitsReset: "Writes of the frozen domains may still reach the storage. The watchdog resets this server unless they end."
         case .rebooting: "The pool has given the machines of this server to other servers. This server reboots now."
         case .leftArmed: "The lease holder ends, and the watchdog stays armed. A new lease holder must start before the lease ends."

@@ -26,21 +26,27 @@ extension Agent {
     ///
     /// Each server that knows no leader keeps asking all others for the member list. So a silent one is off, or cut off.
     mutating func keepLeaderlessState() {
-        guard raft.status.leader == nil else {
+        guard showsOwnSight else {
             leaderlessState = nil
             return
         }
-        leases.holder.freezeExplainedAt = now.monotonic
+        let isLeaderless = raft.status.leader == nil
+        if isLeaderless { leases.holder.freezeExplainedAt = now.monotonic }
         let newest = storedState ?? state
         let silent = newest.activeServers.filter { server in
             let heard = max(duties.lastHeard[server.id] ?? .zero, isolation.lastLed)
             // The holder of a stopped agent may freeze its machines at any time.
             let isWatched = server.isSessionOpen || !newest.protectedMachines(on: server.id).isEmpty
-            return server.id != identity.server && isWatched && now.monotonic - heard >= settings.unreachableAfter
+            return isLeaderless && server.id != identity.server && isWatched && now.monotonic - heard >= settings.unreachableAfter
         }.map(\.id)
         let own = ownSight(in: newest)
         guard leaderlessState?.silent != silent || leaderlessState?.own != own else { return }
         leaderlessState = LeaderlessState(silent: silent, own: own, state: newest.withoutMaster(silent: silent, own: own))
+    }
+
+    /// The replay of a long log takes seconds. Until its end, the stored state still has the domains of the former boot.
+    private var showsOwnSight: Bool {
+        raft.status.leader == nil || storedState?.servers[identity.server]?.boot.map { $0 != identity.boot } == true
     }
 
     /// Nil before the first listing of the domains.
@@ -63,7 +69,7 @@ extension Agent {
     ///
     /// The function is mutating although it changes nothing, because then nothing copies the agent.
     package mutating func lookStale<Value>(_ body: (PoolState) -> Value) -> Value {
-        if raft.status.leader == nil, let leaderlessState { return body(leaderlessState.state) }
+        if showsOwnSight, let leaderlessState { return body(leaderlessState.state) }
         guard let storedState else { return body(state) }
         return body(storedState)
     }

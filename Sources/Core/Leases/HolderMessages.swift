@@ -52,6 +52,8 @@ package struct HolderCommand: Hashable, Sendable {
         /// This run of the agent has committed RELEASED, and the pool has taken the confirmation of its machines back. The holder
         /// renews the lease itself, until it learns of the next session.
         case released(SessionNumber)
+        /// Beats may renew the lease again, unless the slots were replaced after the status with this stamp (fencing: appeal).
+        case trustSlots(stamp: LeaseTime)
     }
 
     package let number: UInt64
@@ -96,6 +98,8 @@ package struct HolderStatus: Hashable, Sendable {
     package var lastBeat: UInt64 = 0
     /// Whether the holder knows of FENCED, of an order, or of the master's intent to fence. It then refuses a thaw by hand.
     package var hasSeenFence = false
+    /// Whether the slots are a new file or a copy. No beat renews the lease until the command `trustSlots`.
+    package var hasNewSlots = false
 
     package init(stamp: LeaseTime) { self.stamp = stamp }
 }
@@ -122,6 +126,9 @@ extension HolderCommand {
         case .released(let session):
             writer.add(4)
             writer.add(session)
+        case .trustSlots(let stamp):
+            writer.add(5)
+            writer.add(stamp)
         }
         return writer.bytes
     }
@@ -130,12 +137,13 @@ extension HolderCommand {
     package init?(bytes: [UInt8]) {
         var reader = WordReader(bytes[...])
         number = reader.word()
-        switch reader.number(upTo: 4) {
+        switch reader.number(upTo: 5) {
         case 0: kind = .configure(reader.configuration())
         case 1: kind = .answer(session: reader.session(), terms: reader.word(), stamp: reader.time())
         case 2: kind = .check
         case 3: kind = .end(reader.session())
-        default: kind = .released(reader.session())
+        case 4: kind = .released(reader.session())
+        default: kind = .trustSlots(stamp: reader.time())
         }
         guard reader.isSound else { return nil }
     }
@@ -160,6 +168,7 @@ extension HolderStatus {
         for flag in Self.flags { writer.add(self[keyPath: flag]) }
         writer.add(lastBeat)
         writer.add(hasSeenFence)
+        writer.add(hasNewSlots)
         return writer.bytes
     }
 
@@ -176,6 +185,7 @@ extension HolderStatus {
         if !reader.isAtEnd {
             lastBeat = reader.word()
             hasSeenFence = reader.flag()
+            hasNewSlots = reader.flag()
         }
         guard reader.isSound else { return nil }
     }

@@ -134,9 +134,10 @@ package struct LeaseHolder: Sendable {
             memory.hasOldLease = false
             memory.isThawedByHand = false
             memory.isAppealing = false
-            memory.slots.answered(stamp: stamp)
+            memory.slots.answered()
             extend(to: end, at: now)
         case .check: break
+        case .trustSlots(let stamp): memory.slots.trust(since: stamp)
         case .end(let ended): end(ended, &effects)
         case .released(let released):
             if released == session { memory.isReleased = true }
@@ -165,7 +166,8 @@ package struct LeaseHolder: Sendable {
         if new.terms != old?.terms || new.owner != old?.owner {
             digest = new.terms?.digest
             lastBeat = nil
-            memory.slots = SlotMemory()
+            // Another length of the lease does not turn a copy into the original.
+            if !memory.slots.isReplaced || new.terms?.slots != old?.terms?.slots { memory.slots = SlotMemory() }
             memory.leaseEnd = memory.leaseEnd?.earlier(now + memory.timing.lease)
             memory.hasOldLease = memory.leaseEnd != nil && new.terms != nil
         }
@@ -296,7 +298,8 @@ package struct LeaseHolder: Sendable {
         status.isReleased = memory.isReleased
         status.hasWatchdog = hasWatchdog && !host.hasTimerFailed
         status.isArmed = memory.isArmed
-        status.seesSlots = lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } ?? false
+        status.hasNewSlots = memory.slots.isReplaced
+        status.seesSlots = !status.hasNewSlots && lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } == true
         status.hasGuestNetwork = hasGuestNetwork
         status.hasSeenFence = hasSeenFence
         status.lastBeat = told?.lastBeat ?? 0

@@ -12,7 +12,7 @@ struct SlotMemory: Hashable, Sendable {
     private var file: UInt64 = 0
     /// The counter of the last beat that has reached the storage, or 0.
     private(set) var lastCounter: UInt64 = 0
-    /// The time at which the slots turned out to be a copy or a new file. Nil again when the master knows of a later beat.
+    /// The time at which the slots turned out to be a copy or a new file. Nil again when the agent has checked them.
     private var replacedAt: LeaseTime?
     /// Whether the order block has changed since the end of the lease.
     private(set) var hasSeenFence = false
@@ -41,11 +41,15 @@ struct SlotMemory: Hashable, Sendable {
         hasSeenFence = false
     }
 
-    /// Notes an answer of the master to a request with this stamp. Any intent before it is void.
-    mutating func answered(stamp: LeaseTime) {
+    /// Notes an answer of the master. Any intent before it is void.
+    mutating func answered() {
         if hasSeenFence { baseline = nil }
         hasSeenFence = false
-        if let time = replacedAt, time.remaining(until: stamp) > .zero { replacedAt = nil }
+    }
+
+    /// Notes that the agent has checked the slots since this stamp.
+    mutating func trust(since stamp: LeaseTime) {
+        if let time = replacedAt, time.remaining(until: stamp) >= .zero { replacedAt = nil }
     }
 
     mutating func endAppeals() { baseline = nil }

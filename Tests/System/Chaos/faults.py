@@ -184,6 +184,19 @@ def copied_share(turn):
 
 
 @case
+def copy_in_outage(turn):
+    """The master gets a copy while no other server writes beats. Then all agents forget what they have seen."""
+    turn.aim(turn.site.master())
+    turn.begin(turn.others, "main-lost")
+    time.sleep(5)
+    turn.begin(turn.one, "main-copied")
+    time.sleep(15)
+    turn.begin(turn.all, "agent-killed")
+    turn.end(turn.others, "main-lost", "agent-killed")
+    time.sleep(turn.long + 15)
+
+
+@case
 def recover_fenced(turn):
     """An operator believes that a fenced server is the last one. The beats of the others prove him wrong."""
     turn.begin(turn.one, "power-off", "network-cut")

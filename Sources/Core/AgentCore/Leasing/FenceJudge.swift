@@ -164,7 +164,7 @@ struct FenceJudge: Sendable {
             server.lease.renewal != .otherStorage
         else { return false }
         // The server would never see an intent in the master's copy.
-        return !slots.mayBeCopy(beside: state.activeServers.filter { $0.id != own.server }, at: now)
+        return !slots.isDoubted && !slots.mayBeCopy(beside: state.activeServers.filter { $0.id != own.server }, at: now)
     }
 
     /// Whether the slot shows that the server writes to this storage. If its beats go to other storage, an unchanged slot proves nothing.

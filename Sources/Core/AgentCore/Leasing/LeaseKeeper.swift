@@ -64,6 +64,7 @@ struct LeaseKeeper: Sendable {
     /// - Returns: whether the listings so far may show pauses of the holder.
     mutating func heard(_ status: HolderStatus, at now: MonotonicInstant) -> Bool {
         asker.heard(status)
+        if status.hasNewSlots, slots.check == nil { isDue = true }
         return holder.heard(status, at: now)
     }
 
@@ -139,6 +140,7 @@ struct LeaseKeeper: Sendable {
         slots.follow(terms)
         faults.follow(lastRead: pass.isVoter ? slots.lastReadEnd : nil)
         guard let terms else { return proposals }
+        checkSlots(state, pass, &effects)
         let count = state.servers.values.reduce(0) { max($0, ($1.lease.slot ?? -1) + 1) }
         var demand = SlotWatch.Demand(isSeen: terms.slots?.isSeen(in: pass.facts) ?? false, isVoter: pass.isVoter, count: count)
         if let verdict = office?.judge.judge(state, terms, slots, faults, pass.identity, at: now) {
@@ -158,6 +160,21 @@ struct LeaseKeeper: Sendable {
         }
         if let next = slots.keep(demand, at: now, &effects) { nextDeadline = min(nextDeadline ?? next, next) }
         return proposals
+    }
+
+    /// Lets the holder use new slots if most servers use them too, or if the log forbids each master to fence this server by time.
+    private mutating func checkSlots(_ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) {
+        guard let status = holder.status(at: pass.now) else { return }
+        let isInLog = state.servers[pass.identity.server]?.lease.renewal == .otherStorage
+        if status.hasNewSlots, let check = slots.check, check.hasPassed || isInLog {
+            holder.tell(.trustSlots(stamp: check.stamp), &effects)
+            slots.check = nil
+        }
+        guard status.hasNewSlots || isInLog else {
+            slots.check = nil
+            return
+        }
+        slots.check = slots.check ?? SlotCheck(among: state.activeServers, stamp: status.stamp, at: pass.now)
     }
 
     /// The orders for the servers that must give up their machines, or have lost them. A former master may overwrite an order, so the

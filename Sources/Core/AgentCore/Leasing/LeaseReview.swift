@@ -68,6 +68,7 @@ struct LeaseReview: Sendable {
     /// The next master may get no request of this server. So the finding stays in the log until the beats are back. The master finds its own
     /// beats in a copy too, so only those of the others clear it.
     private func hasOtherSlots(_ server: Server, _ state: PoolState, _ slots: SlotWatch, at now: MonotonicInstant) -> Bool {
+        guard state.leaseTerms?.slots != nil else { return false }
         let writers = server.id == own ? state.activeServers.filter { $0.id != own } : [server]
         if server.lease.renewal == .otherStorage, !slots.showsBeat(ofAny: writers, at: now) { return true }
         return server.id == own ? slots.mayBeCopy(beside: writers, at: now) : slots.elsewhere.contains(server.id)

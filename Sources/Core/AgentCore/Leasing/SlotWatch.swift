@@ -49,6 +49,8 @@ struct SlotWatch: Sendable {
     private var reports: [ServerID: (request: LeaseRequest, at: MonotonicInstant)] = [:]
     /// The servers that have reported a beat which a later read did not find. They or this server have a copy of the slots.
     private(set) var elsewhere: Set<ServerID> = []
+    /// Nil unless this server has a reason to doubt its slots.
+    var check: SlotCheck?
     private var lastAttempt: MonotonicInstant?
     /// There is only one read at a time, because a read may hang for minutes.
     private var underWay: (number: UInt64, began: MonotonicInstant, orders: [PlacedOrder], errand: Errand?)?
@@ -76,7 +78,8 @@ struct SlotWatch: Sendable {
         guard let terms, let place = terms.slots else { return nil }
         let isRegular = lastAttempt.map { now - $0 >= Self.interval } ?? true
         let isUrgent = demand.since.map { since in lastAttempt.map { $0 < since } ?? true } ?? false
-        let isDue = demand.isVoter && isRegular || isUrgent
+        let readsRegularly = demand.isVoter || isDoubted
+        let isDue = readsRegularly && isRegular || isUrgent
         if isDue, lastReadEnd == nil { lastReadEnd = now }
         let isStuck = underWay.map { now - $0.began >= Self.interval } ?? false
         if isDue, !demand.isSeen || hasFailed || isStuck {
@@ -92,7 +95,7 @@ struct SlotWatch: Sendable {
             underWay = (number, now, orders, errand)
             errand = nil
         }
-        guard demand.isVoter, let next = lastAttempt.map({ $0 + Self.interval }), next > now else { return nil }
+        guard readsRegularly, let next = lastAttempt.map({ $0 + Self.interval }), next > now else { return nil }
         return next
     }
 
@@ -123,7 +126,9 @@ struct SlotWatch: Sendable {
         hasFailed = contents == nil
         guard let contents else { return }
         note(contents, after: read.orders, began: read.began, at: now)
-        if let errand = read.errand { effects.append(.send(.lease(.slotsRead(number: errand.number, contents)), to: errand.master)) }
+        check?.take(contents, readSince: read.began)
+        guard let errand = read.errand, !isDoubted else { return }
+        effects.append(.send(.lease(.slotsRead(number: errand.number, contents)), to: errand.master))
     }
 
     /// Takes a helper's read. It lies between this server's request and now.
@@ -163,6 +168,9 @@ struct SlotWatch: Sendable {
     }
 
     // MARK: Queries
+
+    /// Whether the reads of this server prove nothing.
+    var isDoubted: Bool { check?.hasPassed == false }
 
     func content(of slot: Int?) -> SlotContent { slot.flatMap { seen[$0]?.content } ?? .empty }
 

@@ -265,6 +265,10 @@ package struct BackupTable: Hashable, Sendable {
     mutating func reject(_ backup: String, at name: BackupName, _ context: ApplyContext) {
         guard var target = targets[name] else { return }
         target.rejected = Array((target.rejected + [backup]).suffix(BackupLimits.identifiers))
+        // A running expiry does not know this backup, and its end would clear the list.
+        for position in jobs.indices where jobs[position].target == name && jobs[position].work == .expire {
+            if jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
+        }
         (target.isExpiryDue, target.changedAt) = (true, context.index)
         targets[name] = target
     }

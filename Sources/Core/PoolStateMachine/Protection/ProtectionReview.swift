@@ -35,10 +35,12 @@ package struct ProtectionReview {
         return terms == nil ? .protectionNeedsSlots : nil
     }
 
-    /// The reason why the pool would fence no failed server, although machines are protected. It ends no protection.
+    /// The reason why the pool would not fence a failed server, although machines are protected. It ends no protection.
     package var obstacleToFencing: Message? {
         guard let slots = terms?.slots else { return nil }
         let servers = state.activeServers
+        let apart = servers.filter { $0.lease.renewal == .otherStorage && !machines(on: $0.id).isEmpty }.map(\.name)
+        guard apart.isEmpty else { return .alertLeaseOnOtherStorage(servers: apart, rest: 0, path: slots.path) }
         let holders = servers.filter { $0.isSessionOpen && $0.isReachable && $0.lease.holder.state == .ready }
         guard !holders.isEmpty, !holders.contains(where: \.lease.holder.seesSlots),
             servers.contains(where: { !machines(on: $0.id).isEmpty })

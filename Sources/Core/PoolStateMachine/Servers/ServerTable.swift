@@ -147,7 +147,8 @@ struct ServerTable: Sendable {
         server.death = nil
         server.lease.fence = nil
         server.lease.order = nil
-        server.lease.renewal = nil
+        // The holder outlives its agent, and still lives by its copy of the slots.
+        if wasBooted || server.lease.renewal != .otherStorage { server.lease.renewal = nil }
         if wasBooted { server.lease.holder = HolderReport() }
         server.boot = hello.boot
         server.run = hello.run
