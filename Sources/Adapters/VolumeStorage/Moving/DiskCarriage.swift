@@ -186,10 +186,12 @@ private struct DiskReceiver: Sendable {
         // The guest's device will not see Domain-0's cache. A file system in memory has no direct I/O.
         let direct = open(path, O_RDONLY | O_CLOEXEC | __O_DIRECT)
         if direct >= 0 { close(direct) }
+        // With direct I/O, QEMU refuses a file that ends within a block. Linux writes the cache back before each direct read of the guest.
+        let isDirect = try file.length().isMultiple(of: 4_096) && direct >= 0
         let program = ChildProgram(
             path: storage.settings.setpriv,
             arguments: ["--pdeathsig", "KILL", storage.settings.qemuNBD, "--format=raw", "--discard=unmap", "--detect-zeroes=unmap"] + [
-                "--cache=\(direct >= 0 ? "none" : "writeback")", "--export-name=\(NetworkDisk.export)", "--socket=\(tunnel.path)", path,
+                "--cache=\(isDirect ? "none" : "writeback")", "--export-name=\(NetworkDisk.export)", "--socket=\(tunnel.path)", path,
             ])
         let watch = WorkWatch(stop, progress: { _ in }) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
         let check = { () throws(StorageStop) in
