@@ -180,8 +180,12 @@ struct ViewTests {
         #expect(third.hadWrongStamps)
         try await scene.expectRestore(third.backup)
         #expect(try await scene.list() == [first, second, third].map(\.backup.id))
-        try await scene.store.forget([third.backup.id], in: scene.target)
+
+        // A kill after the failed audit leaves the same files.
+        try scene.shell("rm target/snapshots/\(third.backup.id)")
         #expect(try await scene.list() == [first, second].map(\.backup.id))
+        try await scene.store.prune(scene.target)
+        #expect(try scene.shell("ls target/snapshots").split(separator: "\n").count == 2)
     }
 
     @Test("an image that is unreadable, short or not confirmed leaves no backup")

@@ -9,6 +9,10 @@ struct BackupRun {
         let id: String
         /// For each disk of the new backup: whether each piece has the same stamp and size as in the parent.
         let unchanged: [String: [Bool]]
+
+        func hasAudit(in sequence: Int64) -> Bool {
+            unchanged.values.contains { flags in flags.indices.contains { flags[$0] && PieceView.isAudited($0, sequence: sequence) } }
+        }
     }
 
     /// A line of restic's output.
@@ -18,10 +22,9 @@ struct BackupRun {
             case snapshot = "snapshot_id"
             case files = "total_files_processed"
             case added = "data_added"
-            case compared = "target_snapshot"
         }
 
-        var path, modifier, snapshot, compared: String?
+        var path, modifier, snapshot: String?
         var files, added: Int64?
     }
 
@@ -60,23 +63,21 @@ struct BackupRun {
         let newest = try restic.catalog(of: content.subject.identifier).backups.last
         let sequence = (newest?.sequence ?? 0) + 1
         let parent = try parent(newest)
-        var receipt = try store(sequence: sequence, parent: parent, replacing: nil)
-        if let parent, try hasWrongStamps(&receipt.backup, parent) {
-            let first = try completed(receipt)
-            do { receipt = try store(sequence: sequence + 1, parent: nil, replacing: first.backup.id) } catch {
-                if error.kind != .cancelled { withdraw(first.backup.id) }
-                throw error
-            }
-            receipt.readBytes += first.readBytes
-            receipt.addedBytes += first.addedBytes
-            receipt.hadWrongStamps = true
+        let expected = bytesToRead(sequence: sequence, parent: parent)
+        guard let parent, parent.hasAudit(in: sequence) else {
+            return try completed(try store(sequence: sequence, parent: parent?.id, reading: expected))
         }
+        // No list shows a draft. So an interruption leaves no backup that has not passed its audit.
+        let draft = try store(sequence: sequence, parent: parent.id, reading: expected, isDraft: true)
+        let isWrong = try hasWrongStamps(draft.backup.id, parent)
+        var receipt =
+            isWrong
+            ? try store(sequence: sequence, parent: nil, reading: bytesToRead(sequence: sequence, parent: nil))
+            : try store(sequence: sequence, parent: draft.backup.id, reading: 0)
+        receipt.readBytes += draft.readBytes
+        receipt.addedBytes += draft.addedBytes
+        receipt.hadWrongStamps = isWrong
         return try completed(receipt)
-    }
-
-    /// Deletes a backup that has failed its audit, and that nothing hides. A check would find it sound. The caller has a better error.
-    private func withdraw(_ id: String) {
-        do { try restic.run(["forget", id]) } catch { return }
     }
 
     /// Nil if all pieces must be read. A damaged parent must not prevent new backups.
@@ -98,16 +99,18 @@ struct BackupRun {
         return Parent(id: newest.id, unchanged: unchanged)
     }
 
-    private func store(sequence: Int64, parent: Parent?, replacing replaced: String?) throws(BackupError) -> BackupReceipt {
+    /// - Parameter expected: the bytes that restic must read.
+    private func store(sequence: Int64, parent: String?, reading expected: Int64, isDraft: Bool = false) throws(BackupError)
+        -> BackupReceipt
+    {
         let disks = manifest.disks.map {
             StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: $0.dataPieces * BackupImage.pieceBytes)
         }
         var backup = StoredBackup(id: "", subject: content.subject, time: content.time, sequence: sequence, disks: disks)
         var files = content.files
         files[Manifest.name] = try manifest.encoded()
-        let expected = bytesToRead(sequence: sequence, parent: parent)
         let view = try PieceView(files: files, disks: content.disks, sequence: sequence, expectedBytes: expected)
-        let arguments = ["backup", "--json", "--ignore-inode", "--ignore-ctime", "."] + Catalog.arguments(for: backup, replacing: replaced)
+        let arguments = ["backup", "--json", "--ignore-inode", "--ignore-ctime", "."] + Catalog.arguments(for: backup, isDraft: isDraft)
         let summary = try save(view, arguments, parent: parent)
         guard let id = summary.snapshot, Names.isIdentifier(id) else { throw BackupError(.other, "restic has not named the backup") }
         guard summary.files == manifest.disks.reduce(Int64(files.count), { $0 + $1.dataPieces }), view.readBytes >= expected else {
@@ -129,7 +132,7 @@ struct BackupRun {
     }
 
     /// Runs `restic backup` on the mounted view, or else on a copy of it.
-    private func save(_ view: PieceView, _ arguments: [String], parent: Parent?) throws(BackupError) -> Report {
+    private func save(_ view: PieceView, _ arguments: [String], parent: String?) throws(BackupError) -> Report {
         let call = restic.call
         var server: FuseServer?
         do {
@@ -139,7 +142,7 @@ struct BackupRun {
             let folder = "\(call.settings.folder)/view"
             mkdir(folder, 0o700)
             var program = restic.program(
-                arguments + (parent.map { ["--parent", $0.id] } ?? ["--force"]), launcher: FuseServer.launcher(on: folder))
+                arguments + (parent.map { ["--parent", $0] } ?? ["--force"]), launcher: FuseServer.launcher(on: folder))
             program.view = server
             program.onTick = { progress.note(view.readBytes, of: view.expectedBytes) }
             return try summary(of: program)
@@ -176,23 +179,16 @@ struct BackupRun {
         }
     }
 
-    /// Whether the content of an audited piece has changed, although its stamp has not. The comparison also gives the whole identifier.
-    private func hasWrongStamps(_ backup: inout StoredBackup, _ parent: Parent) throws(BackupError) -> Bool {
-        let sequence = backup.sequence
-        let hasAudit = parent.unchanged.values.contains { flags in
-            flags.indices.contains { flags[$0] && PieceView.isAudited($0, sequence: sequence) }
-        }
-        guard hasAudit else { return false }
-        var (isWrong, id) = (false, backup.id)
-        try reports(of: restic.program(["diff", "--json", "--no-lock", parent.id, id]), with: "message_type") { report in
-            if let whole = report.compared, whole.hasPrefix(id), Names.isIdentifier(whole) { id = whole }
+    /// Whether the content of an audited piece has changed, although its stamp has not.
+    private func hasWrongStamps(_ draft: String, _ parent: Parent) throws(BackupError) -> Bool {
+        var isWrong = false
+        try reports(of: restic.program(["diff", "--json", "--no-lock", parent.id, draft]), with: "message_type") { report in
             let names = (report.path ?? "").split(separator: "/")
             guard report.modifier?.contains("M") == true, names.count == 3, let flags = parent.unchanged[String(names[0])],
                 let index = Int(names[2]), flags.indices.contains(index)
             else { return }
             if flags[index] { isWrong = true }
         }
-        backup.id = id
         return isWrong
     }
 

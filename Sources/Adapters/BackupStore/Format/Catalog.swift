@@ -15,33 +15,32 @@ struct Catalog {
 
     /// Sorted by subject and sequence.
     let backups: [StoredBackup]
-    /// The identifiers of backups that have failed their audit. A later backup with the same content hides each of them.
-    let replaced: [String]
+    /// The identifiers of the snapshots that were made only for an audit.
+    let drafts: [String]
 
     /// - Parameter bytes: the output of `restic snapshots --json`.
     init(_ bytes: [UInt8]) throws(BackupError) {
         let snapshots: [Snapshot]? = try JSON.read(bytes)
         let all = (snapshots ?? []).compactMap(Self.read)
-        let hidden = Set(all.compactMap(\.replaces))
-        replaced = all.map(\.backup.id).filter(hidden.contains)
-        backups = all.map(\.backup).filter { !hidden.contains($0.id) }.sorted {
+        drafts = all.filter(\.isDraft).map(\.backup.id)
+        backups = all.filter { !$0.isDraft }.map(\.backup).sorted {
             ($0.subject.identifier, $0.sequence, $0.time, $0.id) < ($1.subject.identifier, $1.sequence, $1.time, $1.id)
         }
     }
 
     /// The options of `restic backup` that store these facts.
-    static func arguments(for backup: StoredBackup, replacing replaced: String?) -> [String] {
+    static func arguments(for backup: StoredBackup, isDraft: Bool) -> [String] {
         var facts = [("ovm", backup.subject.kind.rawValue), ("name", backup.subject.name), ("sequence", "\(backup.sequence)")]
         facts.append(("time", "\(backup.time.milliseconds)"))
         facts += backup.disks.map { ("disk.\($0.name)", "\($0.bytes)") }
         facts += backup.disks.map { ("data.\($0.name)", "\($0.dataBytes)") }
         facts += backup.subject.labels.sorted { $0.key < $1.key }.map { ("label.\($0.key)", $0.value) }
-        if let replaced { facts.append(("replaces", replaced)) }
+        if isDraft { facts.append(("draft", "yes")) }
         return ["--host", backup.subject.identifier.description] + facts.map { "--tag=\(Names.escaped($0.0))=\(Names.escaped($0.1))" }
     }
 
     /// Nil for a snapshot of another program, and for one with facts that this module would not write.
-    private static func read(_ snapshot: Snapshot) -> (backup: StoredBackup, replaces: String?)? {
+    private static func read(_ snapshot: Snapshot) -> (backup: StoredBackup, isDraft: Bool)? {
         var facts = [String: String]()
         var labels = [String: String]()
         var disks = [StoredBackup.Disk]()
@@ -68,6 +67,6 @@ struct Catalog {
         disks = disks.map { StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: number("data.\($0.name)") ?? 0) }
         let subject = BackupSubject(kind: kind, identifier: identifier, name: name, labels: labels)
         let backup = StoredBackup(id: snapshot.id, subject: subject, time: PoolTime(milliseconds: time), sequence: sequence, disks: disks)
-        return (backup, facts["replaces"])
+        return (backup, facts["draft"] != nil)
     }
 }

@@ -180,22 +180,21 @@ struct Restic {
         return ["dump", "--no-lock", backup, "/\(name)"]
     }
 
+    /// Also deletes all drafts. No backup may run meanwhile.
     func forget(_ backups: [String]) throws(BackupError) {
         guard backups.allSatisfy(Names.isIdentifier) else { throw BackupError(.invalid, "the identifier of a backup has a wrong form") }
         let catalog = try catalog(of: nil)
-        var chosen: [String] = []
+        var chosen = catalog.drafts
         for wanted in backups {
             let found = catalog.backups.filter { $0.id.hasPrefix(wanted) }
             guard found.count <= 1 else { throw BackupError(.invalid, "several backups begin with \(wanted)") }
             chosen += found.map(\.id)
         }
-        // A replaced backup would appear again if its replacement went first.
-        for group in [catalog.replaced, chosen] {
-            for start in stride(from: 0, to: group.count, by: 1_000) { try run(["forget"] + group[start...].prefix(1_000)) }
-        }
+        for start in stride(from: 0, to: chosen.count, by: 1_000) { try run(["forget"] + chosen[start...].prefix(1_000)) }
     }
 
     func prune() throws(BackupError) {
+        try forget([])
         do { try run(["prune"]) } catch {
             guard error.kind == .targetFull else { throw error }
             // This only deletes whole packs, so it needs almost no space.
