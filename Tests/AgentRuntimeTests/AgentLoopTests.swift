@@ -43,6 +43,16 @@ struct AgentLoopTests {
         try await running.value
     }
 
+    @Test("a command that no agent could decode does not reach the log")
+    func refusesUnreadableCommand() async throws {
+        let command = PoolCommand.changeSettings(PoolSettingsChange(overcommitRatio: -1))
+
+        let written = await scene.loop.write(command, principal: .root(ServerID(1)), reason: "", idempotency: nil, expected: nil)
+
+        guard case .outcome(.refused(let refusal), _) = written.answer else { throw FakePast.Unexpected() }
+        #expect(refusal.type == .invalidValue && scene.storage.sequences.isEmpty)
+    }
+
     @Test("the work of a read never runs on the agent's event loop", arguments: [ReadConsistency.stale, .linearizable])
     func readsAside(consistency: ReadConsistency) async throws {
         let running = Task { [scene] in try await scene.loop.run() }

@@ -12,4 +12,16 @@ package struct WirePoolCoding: PoolCoding {
     /// The bytes lack the version of a snapshot, because agents of different versions must compute the same digest.
     package func bytes(of parts: PoolStateParts) -> [UInt8] { WirePoolStateSnapshot(parts).bytes }
     package func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState { try WireStateSnapshotCoding().decode(data) }
+
+    /// The reason why no agent could read this entry from the log. Nil also for an oversized entry, because the core refuses that one.
+    package func fault(of entry: PoolEntry) -> Message? {
+        let bytes = entry.wireBytes
+        guard bytes.count <= PoolLimits.entryBytes else { return nil }
+        do throws(WireError) {
+            _ = try WirePoolEntry(checking: bytes).model()
+            return nil
+        } catch {
+            return .foreign("The pool cannot store this change. \(error.message) Make the change with a valid value.")
+        }
+    }
 }

@@ -3,6 +3,7 @@ package import AgentCore
 package import AgentPorts
 package import PoolModel
 package import PoolStateMachine
+import WireFormat
 
 /// A linearizable read that waits for its index.
 struct PendingRead {
@@ -15,6 +16,11 @@ extension AgentLoop: PoolGateway {
     package nonisolated(nonsending) func write(
         _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?
     ) async -> GatewayWrite {
+        let entry = PoolEntry(command: command, principal: principal, proposedAt: .zero, reason: reason)
+        if let fault = WirePoolCoding().fault(of: entry) {
+            let present = await context()
+            return GatewayWrite(answer: .outcome(.refused(PoolRefusal(.invalidValue, fault)), index: present.index), context: present)
+        }
         let (client, answer) = (makeClient(), PendingAnswer<GatewayWrite>())
         await handOver { loop in
             // An agent that has ended would never answer.

@@ -24,22 +24,20 @@ package struct LostSettings: Sendable {
 
     private func command(keeping present: SavedSettings) -> PoolCommand? {
         func lost<Value>(_ path: KeyPath<SavedSettings, Value?>) -> Value? { present[keyPath: path] == nil ? saved[keyPath: path] : nil }
-        // The pool checks the ranges, but no agent can read an entry with a negative or huge amount.
-        func amount(_ path: KeyPath<SavedSettings, Int?>) -> Int? { lost(path).map { Int(UInt32(clamping: $0)) } }
         var change = PoolSettingsChange()
         switch part {
         case .general:
             change = PoolSettingsChange(
-                overcommitRatio: amount(\.overcommitRatio), voterLimit: amount(\.voterLimit),
+                overcommitRatio: lost(\.overcommitRatio), voterLimit: lost(\.voterLimit),
                 voterReplacement: lost(\.voterReplacementSeconds).map { .seconds(UInt32(clamping: $0)) })
             change.capacity = CapacityChange(
                 admission: lost(\.admission).flatMap { Admission(rawValue: $0) }, isBalanceAutomatic: lost(\.isBalanceAutomatic),
-                balanceThreshold: amount(\.balanceThreshold), balanceQuietSeconds: amount(\.balanceQuietSeconds))
+                balanceThreshold: lost(\.balanceThreshold), balanceQuietSeconds: lost(\.balanceQuietSeconds))
         case .voters:
             let names = lost(\.voters)?.prefix(PoolLimits.servers).compactMap { ServerName($0) }
             change = PoolSettingsChange(voters: names?.map { .named($0) })
         case .availability:
-            let wanted = AvailabilityChange(isOn: lost(\.isAvailabilityOn), leaseMilliseconds: amount(\.leaseMilliseconds))
+            let wanted = AvailabilityChange(isOn: lost(\.isAvailabilityOn), leaseMilliseconds: lost(\.leaseMilliseconds))
             if wanted != AvailabilityChange() { change = PoolSettingsChange(availability: wanted) }
         case .slots: change = PoolSettingsChange(availability: lost(\.slots).flatMap(Self.slots).map { AvailabilityChange(slots: $0) })
         case .alerts:

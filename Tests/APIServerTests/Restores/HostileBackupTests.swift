@@ -154,18 +154,6 @@ struct HostileBackupTests {
         #expect(outcome(asOf: 6) == ["early", "6", "5"])
     }
 
-    @Test("forged settings give only amounts that the log can hold")
-    func boundsSettings() async {
-        var saved = SavedSettings()
-        saved.overcommitRatio = -1
-        saved.voterLimit = Int.max
-        let state = PoolView(await pool.scene.gateway.state, seenBy: .everything)
-
-        let command = LostSettings.all(of: saved).first?.command(in: state)
-
-        #expect(command == PoolCommand.changeSettings(PoolSettingsChange(overcommitRatio: 0, voterLimit: Int(UInt32.max))))
-    }
-
     @Test("a vm.cfg that is not valid, or lacks a disk of the backup, is refused", arguments: ["disk = [", "disk = ['/a,raw,xvdz,w']"])
     func refusesMismatch(settings: String) async throws {
         await #expect(throws: APIRefusal.self) {
