@@ -38,9 +38,11 @@ package struct ReturnReview {
     }
 
     /// The code that confirms the settings. Objects with the same settings have the same code. Nil if there is nothing to confirm.
-    package var confirmation: String? {
-        guard !settings.isEmpty else { return nil }
-        let text = settings.map { "\($0.exact.utf8.count) \($0.exact)" }.joined()
+    package var confirmation: String? { settings.isEmpty ? nil : Self.confirmation(of: settings.map { $0.exact }) }
+
+    /// The code that fits only these texts.
+    package static func confirmation(of texts: [String]) -> String {
+        let text = texts.map { "\($0.utf8.count) \($0)" }.joined()
         return String(SHA256Digest(of: Array(text.utf8)).hexadecimal.prefix(20))
     }
 

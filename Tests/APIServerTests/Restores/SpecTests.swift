@@ -174,6 +174,22 @@ struct SpecTests {
         #expect(!texts.values.joined().contains("secret"))
     }
 
+    @Test("a machine with another disk or other keys than its backup gets the backup's data only with a confirmation")
+    func doubtsPlantedMachine() async throws {
+        let state = await view(old)
+        var db = try await machine("db", in: old)
+        let saved = try stored(SavedMachine(db, state))
+        db.cloudInit?.userData = []
+        var otherDisk = saved
+        otherDisk.configuration = saved.configuration.replacing("db-disk1", with: "other")
+        var otherKeys = saved
+        otherKeys.spec.guest?.cloudInit?.keys = []
+
+        let asks = try [saved, otherDisk, otherKeys].map { try CompletionReview(db, $0, state).question != nil }
+
+        #expect(asks == [false, true, true])
+    }
+
     @Test("a clone and a machine from a template get the firewall, but no address, tag or lock")
     func copiesMachine() async throws {
         _ = try await old.scene.send("POST", "/v1/vms/db/clone", #"{"name": "clone"}"#)

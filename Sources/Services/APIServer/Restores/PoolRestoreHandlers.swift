@@ -189,6 +189,13 @@ struct PoolRestoreHandlers: Handlers {
         let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
         var restore = try MachineRestore(source, saved, repository: wanted.repository, pool, api.review)
         let commands = try restore.complete(machine)
+        if !commands.isEmpty, let question = try CompletionReview(machine, saved, pool).question,
+            wanted.confirm?.contains(question.confirmation) != true
+        {
+            document.status = "failed"
+            document.confirmation = question.confirmation
+            return document.notes.append(question.note)
+        }
         document.notes += restore.notes
         for command in commands {
             if let refusal = try ReturnReview(command, pool, api.review).refusal(unlessAmong: wanted.confirm) { throw refusal }
