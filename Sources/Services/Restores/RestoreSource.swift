@@ -24,6 +24,14 @@ package struct RestoreSource: Sendable {
 
     package func has(_ disk: String) -> Bool { backup.disks.contains { $0.name == disk } }
 
+    package func isDamaged(in state: PoolView) -> Bool { state.record(of: backup.id, at: target)?.isDamaged == true }
+
+    /// Whether this is an older backup of the same machine or pool.
+    func precedes(_ other: RestoreSource) -> Bool {
+        backup.subject.identifier == other.backup.subject.identifier && backup.subject.kind == other.backup.subject.kind
+            && backup.sequence < other.backup.sequence && listed.lineage == other.listed.lineage
+    }
+
     // MARK: Machines and owners
 
     /// The machine with the backup's UUID. A user can choose a UUID, so it may be somebody else's.

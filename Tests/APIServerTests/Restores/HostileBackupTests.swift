@@ -154,6 +154,28 @@ struct HostileBackupTests {
         #expect(outcome(asOf: 6) == ["early", "6", "5"])
     }
 
+    @Test("only damage leads to an older backup, and only to one of the same machine")
+    func skipsDamagedBackups() async throws {
+        let target = try #require(BackupName("vault"))
+        let backups = (Int64(1)...5).map { number -> RestoreSource in
+            let subject = BackupSubject(kind: .machine, identifier: web.uuid, name: "web", labels: ["machine": number == 3 ? "9" : "1"])
+            let stored = StoredBackup(id: "\(number)", subject: subject, time: .zero, sequence: number, disks: [])
+            return RestoreSource(ListedBackup(stored, at: target))
+        }
+        func chosen(damaged: ClosedRange<Int64>, faultOfFourth fault: Message) async throws -> String {
+            let choice = BackupChoice(backups[4], among: backups) { damaged.contains($0.backup.sequence) }
+            let found = try await choice.read { (source) async throws(APIRefusal) -> Bool in
+                guard source.backup.id == "4" else { return true }
+                throw APIRefusal(PoolRefusal(.backupTargetFailed, fault))
+            }
+            return found.source.backup.id
+        }
+
+        #expect(try await chosen(damaged: 5...5, faultOfFourth: .backupTargetDamaged) == "2")
+        #expect(try await chosen(damaged: 1...5, faultOfFourth: .backupTargetDamaged) == "5")
+        await #expect(throws: APIRefusal.self) { try await chosen(damaged: 5...5, faultOfFourth: .backupTargetUnreachable) }
+    }
+
     @Test("a vm.cfg that is not valid, or lacks a disk of the backup, is refused", arguments: ["disk = [", "disk = ['/a,raw,xvdz,w']"])
     func refusesMismatch(settings: String) async throws {
         await #expect(throws: APIRefusal.self) {

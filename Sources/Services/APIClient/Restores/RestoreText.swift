@@ -43,7 +43,7 @@ package enum RestoreText {
             restore.savedAt.map { "The description of the pool \"\(restore.pool ?? "")\" is from \(QuantityText.time($0))." }
             ?? "The target has no description of a pool\(limit), but only backups of machines."
         let scope = [
-            "Each machine comes from its newest backup\(limit).",
+            "Each machine comes from its newest undamaged backup\(limit).",
             "Snapshots, tokens and the other backup targets do not come back. Settings that this pool has chosen stay.",
         ]
         let sums = """

@@ -37,12 +37,23 @@ struct PoolRestoreHandlers: Handlers {
             throw APIRefusal(
                 .conflict, cause: "The oldest backup of the target is from \(APITime(oldest.backup.time)).", remedy: "Choose a later time.")
         }
+        let usable = backups.filter { $0.isMade(by: time) }
+        let known = try await state(request)
         var pool: (saved: SavedPool, source: RestoreSource)?
         if let source = try Self.description(wanted.backup, among: backups, besides: read.document, asOf: time) {
-            if time == nil, wanted.next == nil { try Self.requireNewest(source, among: backups) }
-            pool = (try await source.read(SavedPool.self, from: SavedPool.file, for: request, api), source)
+            if time == nil, wanted.next == nil { try Self.requireNewest(source, among: backups.filter { !$0.isDamaged(in: known) }) }
+            // Damage to an ISO file must not bring back former accounts and passwords, so each description that can be read counts.
+            let choice = BackupChoice(source, among: wanted.backup == nil ? usable : []) { _ in false }
+            pool = try await choice.read { (one) async throws(APIRefusal) in
+                try await one.read(SavedPool.self, from: SavedPool.file, for: request, api)
+            }
         }
-        let objects = LostObject.all(of: pool, backups, into: read.document, asOf: time)
+        var objects = LostObject.all(of: pool, backups, into: read.document, asOf: time)
+        if let source = pool?.source, let newest = Self.newest(after: source, among: backups, asOf: time),
+            wanted.backup == nil || newest.isDamaged(in: known)
+        {
+            objects.append(.absent(kind: "settings", name: "newest-description", reason: BackupChoice.note(taking: source, for: newest)))
+        }
         guard !objects.isEmpty else {
             throw APIRefusal(
                 .conflict, cause: "The target \(APIRefusal.shown(wanted.target)) has no backups of another pool.",
@@ -62,7 +73,7 @@ struct PoolRestoreHandlers: Handlers {
             {
                 document.notes.append("Another pool has made the newer backup \(newer.shortName) of this machine.")
             }
-            do throws(APIRefusal) { try await restore(object, of: pool?.saved, &document, wanted, caller, request) } catch {
+            do throws(APIRefusal) { try await restore(object, of: pool?.saved, among: usable, &document, wanted, caller, request) } catch {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
                 (document.status, document.notes) = ("failed", [error.problem.whole])
@@ -142,8 +153,8 @@ struct PoolRestoreHandlers: Handlers {
     }
 
     private func restore(
-        _ object: LostObject, of pool: SavedPool?, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller,
-        _ request: APIRequest
+        _ object: LostObject, of pool: SavedPool?, among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
+        _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) {
         let isTrial = wanted.dryRun == true
         if let present = object.present(in: try await state(request)) {
@@ -159,13 +170,16 @@ struct PoolRestoreHandlers: Handlers {
                     if !isTrial { _ = try await writes.write(completion.command, for: request) }
                     document.notes.append(completion.note)
                 }
-                if case .machine(let source) = object { try await completeMachine(from: source, &document, wanted, request) }
+                if case .machine(let source) = object {
+                    try await completeMachine(from: source, among: backups, &document, wanted, request)
+                }
                 if case .target(let target) = object { try await complete(target, &document, wanted, request) }
                 return
             }
             for command in present.deletion where !isTrial { try await settle(try await writes.write(command, for: request), request) }
         }
-        let command = try await command(for: object, &document.notes, wanted, caller, request)
+        var chosen = object
+        let command = try await command(for: &chosen, among: backups, &document, wanted, caller, request)
         guard let command else {
             document.status = "left-out"
             return
@@ -173,20 +187,21 @@ struct PoolRestoreHandlers: Handlers {
         let review = try ReturnReview(command, try await state(request), api.review)
         if let refusal = review.refusal(unlessAmong: wanted.confirm) { throw refusal }
         guard !isTrial else { return }
-        let task = TaskID(try await writes.write(command, for: request.with(backup: object.source?.backup)).index.number)
+        let task = TaskID(try await writes.write(command, for: request.with(backup: chosen.source?.backup)).index.number)
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)
     }
 
     /// Gives an adopted machine what its repositories did not have.
     private func completeMachine(
-        from source: RestoreSource, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ request: APIRequest
+        from newest: RestoreSource, among backups: [RestoreSource], _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest,
+        _ request: APIRequest
     ) async throws(APIRefusal) {
         let pool = try await state(request)
-        guard let machine = source.namesake(in: pool), MachineRestore.mayComplete(machine, pool) else { return }
-        guard source.belongs(to: machine, pool) else {
+        guard let machine = newest.namesake(in: pool), MachineRestore.mayComplete(machine, pool) else { return }
+        guard newest.belongs(to: machine, pool) else {
             return document.notes.append("The machine gets no lost disk and no user data, because its backup has other owners.")
         }
-        let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
+        let (saved, source) = try await readMachine(newest, among: backups.filter { $0.belongs(to: machine, pool) }, pool, request)
         var restore = try MachineRestore(source, saved, repository: wanted.repository, pool, api.review)
         let commands = try restore.complete(machine)
         if !commands.isEmpty, let question = try CompletionReview(machine, saved, pool).question,
@@ -202,7 +217,7 @@ struct PoolRestoreHandlers: Handlers {
         }
         guard !commands.isEmpty else { return }
         document.status = wanted.dryRun == true ? "new" : "restored"
-        document.savedAt = APITime(source.backup.time)
+        Self.note(source, for: newest, in: &document)
         guard wanted.dryRun != true else { return }
         if machine.isLocked { _ = try await writes.write(.lockMachine(machine.id, isOn: false), for: request) }
         var refusal: APIRefusal?
@@ -235,11 +250,27 @@ struct PoolRestoreHandlers: Handlers {
         }
     }
 
+    private func readMachine(_ newest: RestoreSource, among backups: [RestoreSource], _ pool: PoolView, _ request: APIRequest)
+        async throws(APIRefusal) -> (saved: SavedMachine, source: RestoreSource)
+    {
+        let choice = BackupChoice(newest, among: backups) { $0.isDamaged(in: pool) }
+        return try await choice.read { (one) async throws(APIRefusal) in
+            try await one.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
+        }
+    }
+
+    private static func note(_ source: RestoreSource, for newest: RestoreSource, in document: inout RestoredObjectDocument) {
+        document.savedAt = APITime(source.backup.time)
+        if source.backup.id != newest.backup.id { document.notes.append(BackupChoice.note(taking: source, for: newest)) }
+    }
+
+    /// - Parameter object: a machine gets the backup that the command uses.
     private func command(
-        for object: LostObject, _ notes: inout [String], _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
+        for object: inout LostObject, among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
+        _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) -> PoolCommand? {
         var reading = LostObjectReading(try await state(request), wanted)
-        defer { notes += reading.notes }
+        defer { document.notes += reading.notes }
         switch object {
         case .group(let group): return try reading.command(group)
         case .account(let account): return try reading.command(account, at: clock.now().wall)
@@ -250,20 +281,23 @@ struct PoolRestoreHandlers: Handlers {
         case .plan(let plan): return try reading.command(plan)
         case .settings(let settings): return settings.command(in: reading.state)
         case .target(let target):
-            notes.append("No backup has the key of a target. Add \(APIRefusal.shown(target.address)) with `ovm backup target add`.")
+            document.notes.append(
+                "No backup has the key of a target. Add \(APIRefusal.shown(target.address)) with `ovm backup target add`.")
             return nil
         case .unsaved:
-            notes.append("The target has no backup of this machine.")
+            document.notes.append("The target has no backup of this machine.")
             return nil
         case .absent(_, _, let reason):
-            notes.append(reason)
+            document.notes.append(reason)
             return nil
-        case .machine(let source):
-            let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
+        case .machine(let newest):
+            let (saved, source) = try await readMachine(newest, among: backups, reading.state, request)
+            object = .machine(source)
+            Self.note(source, for: newest, in: &document)
             var restore = try MachineRestore(source, saved, repository: wanted.repository, reading.state, api.review)
             restore.isTrial = wanted.dryRun == true
             let command = try restore.newMachine(named: nil, group: nil, by: caller, mustBeOriginal: true)
-            notes += restore.notes
+            document.notes += restore.notes
             return command
         }
     }

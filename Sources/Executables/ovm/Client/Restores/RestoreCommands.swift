@@ -212,7 +212,8 @@ struct PoolRestoreCommand: AsyncParsableCommand {
 
             The command restores groups, accounts, ISO files, templates, the newest backup of each virtual machine, rules and backup \
             plans. Machines and plans stay off, because the former pool may still run. Objects that this pool has already stay as they \
-            are. If the command is interrupted or fails in part, run it again.
+            are. If the command is interrupted or fails in part, run it again. If the backup of a machine is damaged, the command takes \
+            an older one, and says so.
 
               ovm pool restore --from offsite --dry-run
               ovm pool restore --from offsite
@@ -238,20 +239,48 @@ struct PoolRestoreCommand: AsyncParsableCommand {
             var request = RestorePoolRequest(target: target, backup: backup, repository: place.repository, dryRun: dryRun ? true : nil)
             request.confirm = confirm.codes
             request.asOf = asOf?.time.description
-            var restore = try await client.call(RestoreAPI.restorePool, body: request)
-            while let next = restore.next {
-                Console.note("\(next) of \(restore.total) objects are read.\n")
-                (request.backup, request.next) = (restore.backup, next)
-                let part = try await client.call(RestoreAPI.restorePool, body: request)
-                (restore.objects, restore.next) = (restore.objects + part.objects, part.next)
+            var restore = try await send(request, client)
+            if !wait.noWait, !dryRun {
+                restore.objects = try await settled(restore.objects, client)
+                while try await hasOlderBackup(for: restore.objects, request, client) {
+                    Console.note("A backup is damaged. The restore goes on with an older one.\n")
+                    let earlier = restore.objects
+                    restore = try await send(request, client)
+                    restore.objects = try await settled(restore.objects, client)
+                    restore.keepResults(of: earlier)
+                }
             }
-            if !wait.noWait, !dryRun { restore.objects = try await settled(restore.objects, client) }
             try console.show(restore) { RestoreText.text(of: restore, asOf: asOf?.time, isTrial: dryRun) }
             guard restore.objects.contains(where: { $0.status == "failed" }) else { return }
             Console.complain(
                 "Some objects \(dryRun ? "cannot be" : "were not") restored. Fix the causes above, then run the command again.")
             throw ExitCode(1)
         }
+    }
+
+    private func send(_ first: RestorePoolRequest, _ client: PoolClient) async throws -> PoolRestoreDocument {
+        var request = first
+        var restore = try await client.call(RestoreAPI.restorePool, body: request)
+        while let next = restore.next {
+            Console.note("\(next) of \(restore.total) objects are read.\n")
+            request.backup = restore.backup
+            request.next = next
+            let part = try await client.call(RestoreAPI.restorePool, body: request)
+            restore.objects += part.objects
+            restore.next = part.next
+        }
+        return restore
+    }
+
+    /// Damage to a disk shows only in its task. A dry run then shows whether the pool would take another backup.
+    private func hasOlderBackup(for objects: [RestoredObjectDocument], _ request: RestorePoolRequest, _ client: PoolClient) async throws
+        -> Bool
+    {
+        guard objects.contains(where: \.hasFailedTask) else { return false }
+        var trial = request
+        trial.dryRun = true
+        // The target may be gone, and the operator still needs the results.
+        do { return try await send(trial, client).hasOlderBackup(for: objects) } catch is ClientError { return false }
     }
 
     /// Waits until the servers have restored the disks.
