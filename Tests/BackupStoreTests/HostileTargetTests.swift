@@ -28,6 +28,22 @@ struct HostileTargetTests {
         ])
     func refusesAddresses(text: String) { #expect(BackupAddress(text) == nil) }
 
+    @Test("a link in a folder target leads no reading, writing or removal elsewhere")
+    func followsNoLink() throws {
+        let scene = try Scene()
+        try scene.shell("mkdir other && printf x | tee other/file >target/data/file && ln -s ../../other target/data/ab")
+        let call = StoreCall(settings: BackupStoreSettings(folder: scene.folder), stop: CallStop(), work: try WorkFolder(in: scene.folder))
+        let files = FolderFiles(folder: scene.repository, call: call)
+
+        #expect(throws: BackupError.self) { try files.read("data/ab/file", limit: 8) }
+        #expect(throws: BackupError.self) { try files.write("data/ab/file", [0x79]) }
+        #expect(throws: BackupError.self) { try files.remove("data/ab/file") }
+
+        #expect(try files.read("data/file", limit: 8) == [0x78])
+        #expect(try files.read("data/cd/file", limit: 8) == nil)
+        #expect(try scene.shell("cat other/* && test ! -e target/data/cd") == "x")
+    }
+
     @Test(
         "a manifest with wrong pieces is refused",
         arguments: [

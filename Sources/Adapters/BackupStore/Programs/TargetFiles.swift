@@ -15,7 +15,9 @@ struct FolderFiles: TargetFiles {
     let call: StoreCall
 
     func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
-        let reader = WatchedProgram(["dd", "if=\(folder)/\(name)", "iflag=nofollow", "bs=64K", "status=none"], call)
+        // `cd` does not report the cause of a failure, and `ls` does.
+        let look = #"ls -d "$0/$3" >/dev/null || exit; "#
+        let reader = program(look + Self.entry(creating: false) + #"exec dd if="$2" iflag=nofollow bs=64K status=none"#, on: name, [name])
         let (end, bytes) = try reader.output(limit: limit)
         if end.isSuccess { return bytes }
         guard end.errors.contains("No such file") else { throw Faults.error(in: end.errors) }
@@ -29,22 +31,30 @@ struct FolderFiles: TargetFiles {
 
     func remove(_ name: String) throws(BackupError) { try run(#"rm -f "$2""#, on: name, []) }
 
-    /// Runs a script in the folder of a file, whose last name is `$2`. A link at the target must not lead root elsewhere.
     private func run(_ script: String, on name: String, _ more: [String]) throws(BackupError) {
-        let entry = """
-            umask 077; cd -P "$0" || exit
-            for name in $1; do
-              wanted=$PWD/$name; mkdir -p $name && cd -P $name || exit
-              [ "$PWD" = "$wanted" ] || { echo "$wanted is a link" >&2; exit 1; }
-            done
-
-            """
-        let names = name.split(separator: "/").map(String.init)
-        let words = ["sh", "-c", entry + script, folder, names.dropLast().joined(separator: " "), names.last ?? ""]
-        var program = WatchedProgram(words + more, call)
-        program.stallLimit = call.settings.stallLimit
-        let end = try program.output(limit: 4_096).end
+        var writer = program(Self.entry(creating: true) + script, on: name, more)
+        writer.stallLimit = call.settings.stallLimit
+        let end = try writer.output(limit: 4_096).end
         guard end.isSuccess else { throw Faults.error(in: end.errors) }
+    }
+
+    /// The script gets the target as `$0`, the folders of the file as `$1`, and its last name as `$2`.
+    private func program(_ script: String, on name: String, _ more: [String]) -> WatchedProgram {
+        let names = name.split(separator: "/").map(String.init)
+        let words = ["sh", "-c", script, folder, names.dropLast().joined(separator: " "), names.last ?? ""]
+        return WatchedProgram(words + more, call)
+    }
+
+    /// The commands that enter the folder of a file. A link at the target must not lead root elsewhere.
+    private static func entry(creating: Bool) -> String {
+        """
+        umask 077; cd -P "$0" || exit
+        for name in $1; do
+          wanted=$PWD/$name; \(creating ? "mkdir -p $name && " : "")cd -P $name || exit
+          [ "$PWD" = "$wanted" ] || { echo "$wanted is a link" >&2; exit 1; }
+        done
+
+        """
     }
 }
 
