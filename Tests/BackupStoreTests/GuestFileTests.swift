@@ -77,6 +77,17 @@ struct GuestFileTests {
         for path in ["a/link", "b/file", "a/pipe"] { #expect(MountedBackup.read(path, below: scene.folder, at: 0, upTo: 8) == nil) }
     }
 
+    @Test("of a large folder, only the first names stay in memory")
+    func boundsFolder() {
+        let text = ".\n..\n\n" + (0..<100).map { (number: Int) in String(100 + number * 37 % 100) }.joined(separator: "\n")
+        var nodes = FirstNodes(limit: 3)
+
+        for line in ToolOutput(bytes: Array(text.utf8), fault: nil).lines { nodes.add(FileNode(name: ToolOutput.name(line), inode: 1)) }
+
+        #expect(nodes.sorted.map(\.name) == ["100", "101", "102"])
+        #expect(nodes.total == 100 && nodes.held.count <= 6)
+    }
+
     @Test("repeated volumes and long keys in the text of a volume group do not multiply its memory")
     func boundsVolumeGroup() {
         let volume = "logical_volumes {\nroot {\nstatus = VISIBLE\n}\n}\n"

@@ -4,18 +4,17 @@ import AgentPorts
 struct ExtReader: FileSystemReader {
     func root(_ view: VolumeView) -> UInt64 { 2 }
 
-    func list(_ inode: UInt64, path: String, _ view: VolumeView) throws(BackupError) -> (nodes: [FileNode], fault: BackupError?) {
+    func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError? {
         let output = try view.output(of: command("ls -l <\(inode)>"))
-        var nodes: [FileNode] = []
         for var line in output.lines {
             // inode, mode, type, user, group, size, day, time
             let words = ToolOutput.takeWords(8, from: &line)
             guard let inode = UInt64(words[0]), inode > 0 else { continue }
             var node = FileNode(name: Self.unescaped(line), inode: inode)
             if !node.name.hasPrefix("<encrypted (") { node.set(mode: words[1], size: words[5]) }
-            nodes.append(node)
+            add(node)
         }
-        return (nodes, output.fault)
+        return output.fault
     }
 
     func copy(_ file: FileNode, _ view: VolumeView, to write: (UnsafeRawBufferPointer) throws(BackupError) -> Void) throws(BackupError) {

@@ -5,8 +5,8 @@ import Glibc
 protocol FileSystemReader: Sendable {
     func root(_ view: VolumeView) throws(BackupError) -> UInt64
 
-    /// Lists a folder. With a fault, entries may be missing.
-    func list(_ inode: UInt64, path: String, _ view: VolumeView) throws(BackupError) -> (nodes: [FileNode], fault: BackupError?)
+    /// Passes on the entries of a folder. If it returns a fault, entries may be missing.
+    func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError?
 
     /// Adds the kinds and sizes that `list` does not know.
     func describe(_ nodes: [FileNode], _ view: VolumeView) throws(BackupError) -> [FileNode]

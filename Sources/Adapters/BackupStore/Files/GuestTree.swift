@@ -13,15 +13,13 @@ struct GuestTree {
         guard !path.isEmpty else { return try top() }
         let found = try find(path)
         guard found.node.kind == .folder else { throw BackupError(.noSuchPath) }
-        let listed = try found.reader.list(found.node.inode, path: Self.inner(path[...]), view(found.volume))
-        let nodes = listed.nodes.filter { !["", ".", ".."].contains($0.name) }.sorted {
-            $0.name.utf8.lexicographicallyPrecedes($1.name.utf8)
-        }
-        if nodes.isEmpty, let fault = listed.fault { throw fault }
-        let shown = try found.reader.describe(Array(nodes.prefix(GuestFolder.mostEntries)), view(found.volume))
+        var nodes = FirstNodes(limit: GuestFolder.mostEntries)
+        let fault = try found.reader.list(found.node.inode, path: Self.inner(path[...]), view(found.volume)) { nodes.add($0) }
+        if nodes.total == 0, let fault { throw fault }
+        let shown = try found.reader.describe(nodes.sorted, view(found.volume))
         return GuestFolder(
             entries: shown.map { GuestFolder.Entry(name: $0.name, kind: $0.kind, bytes: $0.kind == .file ? $0.bytes : nil) },
-            isComplete: shown.count == nodes.count && listed.fault == nil)
+            isComplete: shown.count == nodes.total && fault == nil)
     }
 
     func file(at path: [String]) throws(BackupError) -> FoundFile {
@@ -45,9 +43,11 @@ struct GuestTree {
         for depth in 1..<path.count {
             // A long detour would push the real name out of the audit line.
             guard node.kind == .folder, ![".", ".."].contains(path[depth]) else { throw BackupError(.noSuchPath) }
-            let listed = try reader.list(node.inode, path: Self.inner(path[..<depth]), view(volume))
-            let matches = listed.nodes.filter { $0.name.utf8.elementsEqual(path[depth].utf8) }
-            if matches.isEmpty, let fault = listed.fault { throw fault }
+            var matches: [FileNode] = []
+            let fault = try reader.list(node.inode, path: Self.inner(path[..<depth]), view(volume)) { entry in
+                if matches.count < 2, entry.name.utf8.elementsEqual(path[depth].utf8) { matches.append(entry) }
+            }
+            if matches.isEmpty, let fault { throw fault }
             node = try reader.describe([try Self.only(matches)], view(volume))[0]
         }
         return FoundFile(volume: volume, reader: reader, node: node)

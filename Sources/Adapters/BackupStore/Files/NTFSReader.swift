@@ -4,18 +4,17 @@ import AgentPorts
 struct NTFSReader: FileSystemReader {
     func root(_ view: VolumeView) -> UInt64 { 5 }
 
-    func list(_ inode: UInt64, path: String, _ view: VolumeView) throws(BackupError) -> (nodes: [FileNode], fault: BackupError?) {
+    func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError? {
         let output = try view.output(of: ["/usr/bin/ntfsls", "--force", "-laisF", "--path", path, VolumeView.source])
-        var nodes: [FileNode] = []
         for var line in output.lines {
             // inode, size, month, day, time, year. The first 16 inodes belong to the file system itself.
             let words = ToolOutput.takeWords(6, from: &line)
             guard let inode = UInt64(words[0]), inode >= 16, let bytes = ToolOutput.number(words[1]) else { continue }
             let isFolder = line.last == UInt8(ascii: "/")
             let name = ToolOutput.name(isFolder ? line.dropLast() : line)
-            nodes.append(FileNode(name: name, inode: inode, kind: isFolder ? .folder : .file, bytes: bytes))
+            add(FileNode(name: name, inode: inode, kind: isFolder ? .folder : .file, bytes: bytes))
         }
-        return (nodes, output.fault)
+        return output.fault
     }
 
     func requireReadable(_ file: FileNode, _ view: VolumeView) throws(BackupError) {

@@ -2,12 +2,23 @@ import AgentPorts
 
 /// The output of a program in the sandbox. A guest may have taken over that program.
 struct ToolOutput {
+    /// Limits the time for one output.
+    static let mostLines = 1 << 20
+
     let bytes: [UInt8]
     /// Nil if the program has reported no error.
     let fault: BackupError?
 
-    /// At most a million, because each line takes more memory than its bytes.
-    var lines: [ArraySlice<UInt8>] { bytes.split(separator: 0x0A, maxSplits: 1 << 20) }
+    /// The lines that are not empty, one at a time, because a list takes much memory. After `mostLines`, the rest is one line.
+    var lines: some Sequence<ArraySlice<UInt8>> {
+        sequence(state: (rest: bytes[...], count: 0)) { state -> ArraySlice<UInt8>? in
+            let rest: ArraySlice<UInt8> = state.rest.drop { $0 == 0x0A }
+            let line: ArraySlice<UInt8> = state.count < Self.mostLines ? rest.prefix { $0 != 0x0A } : rest
+            state.rest = rest[line.endIndex...]
+            state.count += 1
+            return line.isEmpty ? nil : line
+        }
+    }
 
     /// The rest of the first line with this beginning.
     func value(after prefix: String) -> String? {

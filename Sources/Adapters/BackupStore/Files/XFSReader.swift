@@ -10,20 +10,21 @@ struct XFSReader: FileSystemReader {
         return inode
     }
 
-    func list(_ inode: UInt64, path: String, _ view: VolumeView) throws(BackupError) -> (nodes: [FileNode], fault: BackupError?) {
+    func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError? {
         let output = try ask(["inode \(inode)", "ls"], view)
-        var nodes: [FileNode] = []
+        var count = 0
         var rest = output.bytes[...]
         while !rest.isEmpty {
             // position, inode, type, hash, length of the name. A name can have several lines.
             let words = ToolOutput.takeWords(5, from: &rest)
-            guard let inode = UInt64(words[1]), let length = UInt8(words[4]), nodes.count < 1 << 20 else {
-                return (nodes, output.fault ?? Self.unexpected)
+            guard let inode = UInt64(words[1]), let length = UInt8(words[4]), count < ToolOutput.mostLines else {
+                return output.fault ?? Self.unexpected
             }
-            nodes.append(FileNode(name: ToolOutput.name(rest.prefix(Int(length))), inode: inode))
+            count += 1
+            add(FileNode(name: ToolOutput.name(rest.prefix(Int(length))), inode: inode))
             rest = rest.dropFirst(Int(length)).drop { $0 != 0x0A }.dropFirst()
         }
-        return (nodes, output.fault)
+        return output.fault
     }
 
     func describe(_ nodes: [FileNode], _ view: VolumeView) throws(BackupError) -> [FileNode] {
@@ -42,7 +43,7 @@ struct XFSReader: FileSystemReader {
             let words = ToolOutput.takeWords(5, from: &line)
             if words[0] == "core.mode" { last.mode = words[2] }
             if words[0] == "core.size" { last.size = words[2] }
-            if words[0] == "current" { facts[words[4]] = last }
+            if words[0] == "current", facts.count <= nodes.count { facts[words[4]] = last }
         }
         return nodes.map { node in
             var described = node
