@@ -52,7 +52,7 @@ extension VolumeDocument {
             name: volume.name.text, id: volume.id.number, kind: volume.kind.rawValue,
             repository: state.repository(volume.repository)?.name.text ?? "", path: state.path(of: volume), sizeMiB: volume.size.count,
             status: VolumeStatusWord(volume.state).rawValue, cause: cause, task: volume.state.job?.number,
-            uploadTo: state.addressOfUpload(to: volume), sha256: volume.digest?.hexadecimal, approved: volume.isApproved,
+            uploadTo: state.addressOfUpload(to: volume), sha256: state.checksum(of: volume)?.hexadecimal, approved: volume.isApproved,
             owner: volume.owner.flatMap { state.ownerName($0) }, group: volume.group.flatMap { state.groups[$0]?.name.text },
             machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
@@ -111,6 +111,13 @@ extension TemplateDocument {
 extension PoolView {
     /// The path under which servers open a volume.
     package func path(of volume: Volume) -> String { repository(volume.repository)?.place.path(of: volume.file) ?? volume.file }
+
+    /// An unfinished upload has the digest that its client has announced.
+    func checksum(of volume: Volume) -> SHA256Digest? {
+        guard let task = volume.state.job, let job = storageJob(task), case .make(volume.id, .upload(_, let announced)) = job.subject
+        else { return volume.digest }
+        return announced
+    }
 
     /// The address that receives the bytes of a volume. Nil if no upload is expected, or if no server can receive it now.
     func addressOfUpload(to volume: Volume) -> String? {

@@ -14,6 +14,7 @@ struct VolumeUploadTests {
     private struct Receiver: Sendable {
         var content = ""
         var length: Int64
+        var announced: String? = SHA256Digest(of: Array(VolumeUploadTests.text.utf8)).hexadecimal
         /// The address of the server, which is known after it has started.
         var address = ""
         var isUploadForgotten = false
@@ -26,7 +27,7 @@ struct VolumeUploadTests {
             return VolumeDocument(
                 name: "debian", id: 7, kind: "iso", repository: "OVS", path: "/OVS/iso/debian.iso", sizeMiB: 1,
                 status: isComplete ? "ready" : "making", task: isComplete ? nil : 7,
-                uploadTo: isComplete ? nil : "https://\(address)/v1/uploads/7", sha256: isComplete ? digest : nil)
+                uploadTo: isComplete ? nil : "https://\(address)/v1/uploads/7", sha256: isComplete ? digest : announced)
         }
 
         mutating func answer(_ request: HeardRequest) -> StandInReply {
@@ -72,7 +73,7 @@ struct VolumeUploadTests {
             #expect(volume.status == "ready")
             #expect(receiver.withLockedValue { $0.content } == Self.text)
             #expect(server.heard.count { $0.method == .PATCH } > 1)
-            #expect(steps.withLockedValue { $0.first } == .sending(0))
+            #expect(steps.withLockedValue { $0.starts(with: [.hashing(1_600_000), .sending(0)]) })
             #expect(steps.withLockedValue { $0.contains(.sending(Int64(Self.text.utf8.count))) })
         }
     }
@@ -89,21 +90,32 @@ struct VolumeUploadTests {
         }
     }
 
-    @Test("a new command continues an upload, and finds out that the file has changed since")
-    func comparesFormerPart() async throws {
+    @Test("a new command continues an upload")
+    func continuesFormerPart() async throws {
         try await withServer(length: Self.text.utf8.count) { client, path, server, receiver in
             receiver.withLockedValue { $0.content = String(Self.text.prefix(1_000_000)) }
             let volume = try await VolumeUpload(OutgoingFile(path: path), to: "debian", client).run { _ in }
             let sent = server.heard.filter { $0.method == .PATCH }.reduce(0) { $0 + $1.body.utf8.count }
 
-            receiver.withLockedValue { $0.content = "X" + Self.text.prefix(1_000_000).dropFirst() }
+            #expect(volume.status == "ready" && sent == 600_000)
+        }
+    }
+
+    @Test(
+        "another file with the same name and length gets no bytes, and is not deleted",
+        arguments: [0, 1_600_000], [String(repeating: "0", count: 64), nil])
+    func sparesOtherFile(arrived: Int, announced: String?) async throws {
+        try await withServer(length: Self.text.utf8.count) { client, path, server, receiver in
+            receiver.withLockedValue { $0.content = String(repeating: "X", count: arrived) }
+            receiver.withLockedValue { $0.announced = announced }
+
             let error = await #expect(throws: ClientError.self) {
                 try await VolumeUpload(OutgoingFile(path: path), to: "debian", client).run { _ in }
             }
 
-            #expect(volume.status == "ready" && sent == 600_000)
-            #expect(server.heard.filter { $0.method == .DELETE }.map(\.path) == ["/v1/volumes/debian"])
-            #expect(error?.message.contains("`ovm iso rm debian`") == true, "\(error?.message ?? "")")
+            let command = arrived == 0 ? "`ovm task cancel 7`" : "`ovm iso rm debian`"
+            #expect(error?.message.contains(command) == true)
+            #expect(server.heard.allSatisfy { $0.method == .GET })
         }
     }
 

@@ -40,7 +40,9 @@ package struct VolumeDocument: PageElement {
                 """
                 The address to which the bytes of an upload are sent; absent if no upload is expected, or if no server can receive it now.
                 """),
-            Field("sha256", .digest, "The SHA-256 of an uploaded, downloaded or exported file, as 64 hexadecimal digits."),
+            Field(
+                "sha256", .digest,
+                "The SHA-256 of an uploaded, downloaded or exported file, as 64 hexadecimal digits. During an upload, the announced one."),
             Field("approved", "Whether all accounts may use it."),
             Field("owner", .accountName, "The name of the account that it belongs to; absent if it belongs to none."),
             Field("group", .groupName, "The name of the group that shares it; absent if there is none."),

@@ -1,12 +1,14 @@
 import Glibc
 import NIOCore
 import OpenSSLTransport
-package import PoolModel
+import PoolModel
 import SystemBasics
 
-/// A file that is sent to the pool. It is read in pieces, and its SHA-256 is computed meanwhile, so that it is read only once.
+/// A file that is sent to the pool. It is read in pieces, first for its SHA-256 and then for the upload.
 package actor OutgoingFile {
     package nonisolated let length: Int64
+    /// The digest of the whole file; nil until `hashMore` has reached its end.
+    private(set) var digest: SHA256Digest?
     private let path: String
     private let parts: [Part]
     private let stream = SHA256Stream()
@@ -18,8 +20,8 @@ package actor OutgoingFile {
 
     /// The bytes that are read at once. They are still in the processor's cache when they are hashed and copied.
     private static let readAtOnce = 262_144
-    /// The bytes that one call of `compare` reads.
-    private static let comparedAtOnce = 64 * 1_048_576
+    /// The bytes that one call of `hashMore` reads.
+    private static let hashedAtOnce: Int64 = 16 * 1_048_576
 
     /// Opens a file or a device.
     package init(path: String) throws(ClientError) {
@@ -59,42 +61,27 @@ package actor OutgoingFile {
     func piece(at offset: Int64, count: Int) throws(ClientError) -> ByteBuffer {
         let expected = Int(min(Int64(count), length - offset))
         guard expected > 0 else { return ByteBuffer() }
-        while hashed < offset { try compare(until: offset) }
         var piece = latest.count < 2 ? ByteBuffer() : latest.removeFirst()
         piece.clear(minimumCapacity: expected)
         while piece.readableBytes < expected {
             let start = offset + Int64(piece.readableBytes)
             let part = try read(min(Self.readAtOnce, expected - piece.readableBytes), at: start)
-            let new = Int(clamping: start + Int64(part.count) - hashed)
-            if new > 0 {
-                part.suffix(new).withUnsafeBytes(stream.add)
-                hashed += Int64(new)
-            }
             piece.writeBytes(part)
         }
         latest.append(piece)
         return piece
     }
 
-    /// Adds bytes to the digest that the pool has already from a former attempt.
-    ///
-    /// - Returns: the number of bytes that are in the digest now. Call the function again until this is `end`.
-    @discardableResult
-    func compare(until end: Int64) throws(ClientError) -> Int64 {
-        guard hashed < end else { return hashed }
-        let piece = try read(Int(min(Int64(Self.comparedAtOnce), end - hashed)), at: hashed)
-        piece.withUnsafeBytes(stream.add)
-        hashed += Int64(piece.count)
+    /// Adds the next bytes to the digest, and returns the number of bytes that are in it now.
+    func hashMore() throws(ClientError) -> Int64 {
+        let end = hashed + min(Self.hashedAtOnce, length - hashed)
+        while hashed < end {
+            let part = try read(min(Self.readAtOnce, Int(end - hashed)), at: hashed)
+            part.withUnsafeBytes(stream.add)
+            hashed += Int64(part.count)
+        }
+        if hashed == length, digest == nil { digest = stream.digest }
         return hashed
-    }
-
-    /// The digest of the whole file; nil if the file was not read to its end.
-    package var digest: SHA256Digest? { hashed == length ? stream.digest : nil }
-
-    /// Reads the rest of the file, and returns its digest.
-    package func wholeDigest() throws(ClientError) -> SHA256Digest? {
-        while hashed < length, !Task.isCancelled { try compare(until: length) }
-        return digest
     }
 
     private func read(_ count: Int, at offset: Int64) throws(ClientError) -> [UInt8] {

@@ -68,7 +68,7 @@ package struct UploadLine: Hashable, Sendable {
 
     private func words(for step: VolumeUpload.Step) -> String {
         switch step {
-        case .comparing(let bytes): "comparing the file with the part that is already uploaded, \(part(bytes))"
+        case .hashing(let bytes): "computing the checksum, \(part(bytes))"
         case .sending(let bytes): part(bytes) + pace(at: bytes)
         case .completing: "all bytes have arrived, and the server is finishing the upload"
         case .waiting(let cause): cause

@@ -9,8 +9,8 @@ import PoolModel
 package struct VolumeUpload: Sendable {
     /// The present step of an upload, with the number of bytes from the beginning of the file.
     package enum Step: Hashable, Sendable {
-        /// Reads the part that the pool has already, for the checksum.
-        case comparing(Int64)
+        /// Reads the file for its checksum.
+        case hashing(Int64)
         /// These bytes have arrived.
         case sending(Int64)
         /// All bytes have arrived, and the server completes the volume.
@@ -31,20 +31,29 @@ package struct VolumeUpload: Sendable {
         self.rhythm = rhythm
     }
 
+    /// Returns the SHA-256 that the request for the volume must announce. Only the first call reads the file.
+    package func digest(_ report: (Step) -> Void) async throws(ClientError) -> String {
+        while true {
+            if let digest = await file.digest { return digest.hexadecimal }
+            guard !Task.isCancelled else { throw .cancelled }
+            report(.hashing(try await file.hashMore()))
+        }
+    }
+
     /// Sends the file, and waits until the volume is ready or has failed.
     package func run(_ report: (Step) -> Void) async throws(ClientError) -> VolumeDocument {
+        let digest = try await self.digest(report)
         var lastSuccess = ContinuousClock.now
         var arrived: Int64 = 0
-        var hasSent = false
         var pause = rhythm.firstPause
         while true {
             do {
                 let present = try await client.volume(volume)
-                guard present.status == "making" else { return try await checked(present, hasSent: hasSent, report) }
+                try Self.require(digest, of: present)
+                guard present.status == "making" else { return present }
                 try await advance(present, isSent: arrived == file.length) { step in
                     if case .sending(let count) = step {
                         arrived = count
-                        if count < file.length { hasSent = true }
                         lastSuccess = .now
                         pause = rhythm.firstPause
                     }
@@ -93,39 +102,26 @@ package struct VolumeUpload: Sendable {
         report(.completing)
     }
 
-    /// Compares a complete volume with the file. They differ if the file has changed in between, or if another file has the same name.
-    ///
-    /// - Parameter hasSent: whether this command has sent a part of the volume. A different volume is then a mixture of two files.
-    private func checked(_ volume: VolumeDocument, hasSent: Bool, _ report: (Step) -> Void) async throws -> VolumeDocument {
-        guard volume.status == "ready", let digest = volume.sha256 else { return volume }
-        try await compare(until: file.length, report)
-        guard await file.digest?.hexadecimal != digest else { return volume }
-        if hasSent {
-            var advice = "The pool deletes it. To upload the whole file, repeat the command."
-            do { _ = try await client.deleteVolume(volume.name) } catch {
-                advice = "Delete it with `\(VolumeText.deletion(of: volume))`, then repeat the command."
-            }
-            throw ClientError.badRequest(
-                cause: "The upload of \"\(volume.name)\" began with another file, so its content is mixed. \(advice)")
+    /// Refuses the volume of another file. The name can pass to such a volume at any time, but the address of an upload cannot.
+    private static func require(_ digest: String, of volume: VolumeDocument) throws(ClientError) {
+        guard volume.sha256 != digest else { return }
+        if volume.status == "making" {
+            let cancelling = volume.task.map { " If nobody needs the unfinished file, run `ovm task cancel \($0)` to free the name." } ?? ""
+            throw .badRequest(
+                cause: """
+                    The pool has an unfinished file named "\(volume.name)", whose checksum is unknown or differs from that of your file. \
+                    Upload your file under another name.\(cancelling)
+                    """)
         }
-        throw ClientError.badRequest(
+        guard volume.status == "ready", let other = volume.sha256 else { return }
+        throw .badRequest(
             cause: """
-                The pool already has a different file named "\(volume.name)" (SHA-256 \(digest)). Delete the file in the pool with \
+                The pool already has a different file named "\(volume.name)" (SHA-256 \(other)). Delete the file in the pool with \
                 `\(VolumeText.deletion(of: volume))`, or upload your file under another name.
                 """)
     }
 
-    /// Reads the part of the file that the pool has, unless this command has sent it.
-    private func compare(until end: Int64, _ report: (Step) -> Void) async throws {
-        var compared = try await file.compare(until: end)
-        while compared < end {
-            report(.comparing(compared))
-            compared = try await file.compare(until: end)
-        }
-    }
-
     private func send(from start: Int64, to address: WebAddress, _ report: (Step) -> Void) async throws {
-        try await compare(until: start, report)
         var offset = start
         var size = PieceSize()
         var piece = try await file.piece(at: offset, count: size.bytes)

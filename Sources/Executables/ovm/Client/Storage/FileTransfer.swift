@@ -43,7 +43,7 @@ struct FileSourceArguments: ParsableArguments {
 
 /// Brings a file into the pool's storage as a new volume.
 struct FileTransfer {
-    /// Another account has a package with this name and other content.
+    /// A package with this name has other content, and is unfinished or belongs to another account.
     struct NameOfAnotherFile: Error {}
 
     let source: FileSourceArguments
@@ -61,10 +61,6 @@ struct FileTransfer {
                 ["deleting": "being deleted", "making": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
             Console.complain(TextTable.printable(volume.cause ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
             throw ExitCode(1)
-        }
-        // The server compares only a file that it receives now.
-        if let expected = source.digest?.lowercased(), let stored = volume.sha256, stored != expected {
-            throw ClientError.badRequest(cause: "The SHA-256 of the file is \(stored), not \(expected). Get the file again.")
         }
         return volume
     }
@@ -98,12 +94,18 @@ struct FileTransfer {
     private func upload(_ client: PoolClient) async throws -> VolumeDocument {
         let file = try outgoingFile()
         if kind == "iso", source.format == nil { try await file.requireCDImage() }
+        let upload = VolumeUpload(file, to: name, client)
+        let digest = try await showingProgress(of: file) { try await upload.digest($0) }
+        if let expected = source.digest?.lowercased(), digest != expected {
+            throw ClientError.badRequest(cause: "The SHA-256 of the file is \(digest), not \(expected). Get the file again.")
+        }
         let request = CreateVolumeRequest(
             name: name, kind: kind, repository: source.repository,
-            upload: UploadRequest(bytes: file.length, sha256: source.digest?.lowercased()), group: source.group,
+            upload: UploadRequest(bytes: file.length, sha256: digest), group: source.group,
             format: source.format?.rawValue)
         var begun = try await client.beginVolume(request, acceptsComplete: true)
-        if kind == "package", begun.status == "ready", try await file.wholeDigest()?.hexadecimal != begun.sha256 {
+        if kind == "package", begun.status == "making", begun.sha256 != digest { throw NameOfAnotherFile() }
+        if kind == "package", begun.status == "ready", begun.sha256 != digest {
             // An administrator sees the files of everybody.
             let own = try await client.accounts().elements.first(where: \.isYours)
             guard begun.owner == own?.name else { throw NameOfAnotherFile() }
@@ -114,12 +116,18 @@ struct FileTransfer {
         }
         let cancelling = begun.task.map { " To cancel the upload, run `ovm task cancel \($0)`." } ?? ""
         return try await Interruption.explained(by: "The upload was interrupted. Repeat the command to continue.\(cancelling)") {
-            let start = ContinuousClock.now
-            var line = UploadLine(name, length: file.length, isTerminal: Console.isErrorTerminal)
-            defer { if let text = line.end() { Console.note(text) } }
-            return try await VolumeUpload(file, to: name, client).run { step in
-                if let text = line.text(of: step, after: ContinuousClock.now - start) { Console.note(text) }
-            }
+            try await showingProgress(of: file) { try await upload.run($0) }
+        }
+    }
+
+    private func showingProgress<Value>(
+        of file: OutgoingFile, _ work: ((VolumeUpload.Step) -> Void) async throws -> Value
+    ) async throws -> Value {
+        let start = ContinuousClock.now
+        var line = UploadLine(name, length: file.length, isTerminal: Console.isErrorTerminal)
+        defer { if let text = line.end() { Console.note(text) } }
+        return try await work { step in
+            if let text = line.text(of: step, after: ContinuousClock.now - start) { Console.note(text) }
         }
     }
 }

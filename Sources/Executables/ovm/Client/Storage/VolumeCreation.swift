@@ -123,6 +123,6 @@ struct PackageImport {
                 continue
             } catch is FileTransfer.NameOfAnotherFile { continue }
         }
-        throw ClientError.badRequest(cause: "Other accounts have uploaded files named \"\(name)\". Rename your file.")
+        throw ClientError.badRequest(cause: "The pool has too many other files named \"\(name)\". Rename your file.")
     }
 }
