@@ -28,6 +28,36 @@ struct StoredLogTests {
         #expect(scene.core.lookStale { $0.appliedIndex } == state.appliedIndex)
     }
 
+    @Test("shows no domain of the former boot in any step before its HELLO", arguments: [false, true])
+    func hidesFormerDomains(wasBooted: Bool) throws {
+        var former = try ReconciliationTests.serving()
+        let machine = try former.startMachine()
+        for state in [DomainState.paused, .running] {
+            let operation = try #require(former.takeOperations().first)
+            former.domains = [former.domain(machine, state)]
+            former.step(.operationEnded(operation.id, .done))
+            former.answerListings()
+        }
+        let last = former.core.state.appliedIndex
+        var settings = AgentSettings()
+        settings.raft.applyEntries = 1
+        let boot = wasBooted ? UniqueIdentifier(high: 3, low: 4) : AgentScene.boot
+        var scene = try AgentScene(disk: former.disk, run: 2, boot: boot, settings: settings)
+
+        // The hypervisor lists nothing, so no HELLO follows.
+        var shown = [scene.core.lookStale { $0.machines[machine]?.status }]
+        var applied: Set<LogIndex> = []
+        for _ in 0..<200 where scene.core.state.appliedIndex <= last {
+            scene.time = max(scene.core.nextDeadline, scene.time + .milliseconds(1))
+            scene.step(.timePassed)
+            shown.append(scene.core.lookStale { $0.machines[machine]?.status })
+            applied.insert(scene.core.state.appliedIndex)
+        }
+
+        #expect(applied.count > 2 && scene.core.state.appliedIndex > last)
+        #expect(Set(shown) == [wasBooted ? .unknown : .running])
+    }
+
     @Test("sends a committed entry from the disk to a server that asks for it")
     func sendsCommittedEntry() throws {
         var scene = try Self.restarted(try ReconciliationTests.serving())

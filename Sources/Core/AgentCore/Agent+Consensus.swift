@@ -60,7 +60,7 @@ extension Agent {
         guard let last = entries.last else { return }
         // The stored log is applied in pieces if it is long. Until the end, clients would otherwise see an old state.
         if last.index >= raft.commitIndex { storedState = nil }
-        leaderlessState = nil
+        if storedState == nil { leaderlessState = nil }
         for entry in entries {
             guard case .command(let command) = entry.content else {
                 state.skip(to: entry.index)
@@ -152,6 +152,7 @@ extension Agent {
         }
         refreshRepositories(&effects)
         useAuthority(&effects)
+        hideFormerDomains()
         answerReads(&effects)
         considerStateSnapshot(&effects)
     }

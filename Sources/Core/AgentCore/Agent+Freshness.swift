@@ -44,14 +44,23 @@ extension Agent {
         leaderlessState = LeaderlessState(silent: silent, own: own, state: newest.withoutMaster(silent: silent, own: own))
     }
 
-    /// The replay of a long log takes seconds. Until its end, the stored state still has the domains of the former boot.
-    private var showsOwnSight: Bool {
-        raft.status.leader == nil || storedState?.servers[identity.server]?.boot.map { $0 != identity.boot } == true
+    /// Makes the state for clients at once after a reboot. They would otherwise see the former domains until the next duties.
+    mutating func hideFormerDomains() {
+        if leaderlessState == nil, hasFormerBoot { keepLeaderlessState() }
     }
 
-    /// Nil before the first listing of the domains.
+    private var showsOwnSight: Bool { raft.status.leader == nil || hasFormerBoot }
+
+    /// Whether the newest state still has the domains of the former boot. HELLO removes them, but a long log delays it for seconds.
+    private var hasFormerBoot: Bool {
+        guard let server = (storedState ?? state).servers[identity.server], let boot = server.boot else { return false }
+        // A blocked agent sends no HELLO, and must not show a pool without a master for ever.
+        return boot != identity.boot && (storedState != nil || server.blockedReason == nil)
+    }
+
+    /// Nil before the first listing of the domains, unless a reboot has ended all of them.
     private func ownSight(in state: PoolState) -> OwnSight? {
-        guard let domains = reconciler.list.domains else { return nil }
+        guard let domains = reconciler.list.domains ?? (hasFormerBoot ? [] : nil) else { return nil }
         var runs: [VirtualMachineID: Bool] = [:]
         for domain in domains {
             guard let owner = domain.ownership, owner.pool == identity.pool, state.machines[owner.machine]?.placement?.epoch == owner.epoch

@@ -118,6 +118,7 @@ package struct Agent: Sendable {
         if !effects.contains(where: { if case .peersChanged = $0 { true } else { false } }) { effects.append(.peersChanged(peers.all)) }
         // Browsers must also trust a server that finds no master.
         useCertificate(of: storedState ?? state, &effects)
+        hideFormerDomains()
         reconciler.requestListing(&effects)
         setDeadline()
         return effects
