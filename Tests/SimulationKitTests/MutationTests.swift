@@ -167,7 +167,8 @@ private enum Repository {
         for row in rows {
             let place = row[2].split(separator: ".").map(String.init)
             let folder = ["LeaseHolder", "HostKeeper", "LeaseTiming", "SlotMemory"].contains(place[0]) ? "Leases" : "AgentCore/Leasing"
-            let code = try Repository.text("Sources/Core/\(folder)/\(place[0]).swift")
+            let path = place[0] == "ServerTable" ? "PoolStateMachine/Servers" : folder
+            let code = try Repository.text("Sources/Core/\(path)/\(place[0]).swift")
             #expect(code.contains("func \(place[1])(") || code.contains("var \(place[1]):"), "\(row[2])")
         }
     }
