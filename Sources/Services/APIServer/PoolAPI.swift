@@ -38,7 +38,7 @@ package final class PoolAPI: Sendable {
     let uploadLimit = ConcurrencyLimit(most: APILimits.uploads, mostOfPrincipal: APILimits.uploadsOfPrincipal)
     let downloadLimit = ConcurrencyLimit(most: ExportAPI.downloads, mostOfPrincipal: ExportAPI.downloadsOfPrincipal)
     let restoreLimit = ConcurrencyLimit(most: APILimits.backupReads, mostOfPrincipal: APILimits.backupReadsOfPrincipal)
-    let backupFileLimit = ConcurrencyLimit(most: APILimits.backupFileReads, mostOfPrincipal: APILimits.backupReadsOfPrincipal)
+    let backupFileLimit = ConcurrencyLimit(most: APILimits.backupFileReads, mostOfPrincipal: APILimits.backupReadsOfPrincipal, reserved: 1)
     let surveyLimit = ConcurrencyLimit(most: AdoptionHandlers.mostAtOnce, mostOfPrincipal: AdoptionHandlers.mostAtOnce)
     let consoleLimit = ConcurrencyLimit(most: APILimits.consoles, mostOfPrincipal: APILimits.consolesOfPrincipal)
     let audit: AuditLog

@@ -23,6 +23,18 @@ struct AccountShareTests {
         if case .kept = answer {} else { Issue.record("\(answer)") }
     }
 
+    @Test("two managers leave a reserved seat to an administrator")
+    func reservedSeat() async {
+        let limit = ConcurrencyLimit(most: 4, mostOfPrincipal: 2, reserved: 1)
+        for payer in [greedy, greedy, later] { _ = await limit.keep(for: payer, at: .zero) }
+
+        let refused = await limit.keep(for: later, at: .zero)
+        let answer = await limit.keep(for: .account(AccountID(3)), isAdministrator: true, at: .zero)
+
+        #expect(refused == .shareUsed)
+        if case .kept = answer {} else { Issue.record("\(answer)") }
+    }
+
     @Test("connections")
     func connections() throws {
         var limit = ConnectionLimit()

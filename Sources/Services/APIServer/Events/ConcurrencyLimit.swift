@@ -26,6 +26,7 @@ actor ConcurrencyLimit {
 
     let most: Int
     let mostOfPrincipal: Int
+    private let reserved: Int
     private var kept: [Ticket: MonotonicInstant] = [:]
     private var taken: Set<Ticket> = []
     private var tickets: UInt64 = 0
@@ -36,21 +37,24 @@ actor ConcurrencyLimit {
     /// - Parameters:
     ///   - most: the greatest number of streams; one or more.
     ///   - mostOfPrincipal: the greatest number of streams of one principal; one or more.
-    init(most: Int, mostOfPrincipal: Int) {
+    ///   - reserved: the number of last seats that only administrators get.
+    init(most: Int, mostOfPrincipal: Int, reserved: Int = 0) {
         precondition(most > 0 && mostOfPrincipal > 0, "event streams were limited to \(most), and to \(mostOfPrincipal) for one principal")
         self.most = most
         self.mostOfPrincipal = mostOfPrincipal
+        self.reserved = reserved
     }
 
     /// Reserves a seat until the stream begins, at most for ``APILimits/eventStreamBeginning``.
     ///
     /// - Parameter hasShare: whether the payer gets only a share of the seats.
-    func keep(for payer: Caller.Payer, hasShare: Bool = false, at now: MonotonicInstant) -> Answer {
+    func keep(for payer: Caller.Payer, hasShare: Bool = false, isAdministrator: Bool = false, at now: MonotonicInstant) -> Answer {
         kept = kept.filter { $0.value > now }
         guard kept.count + taken.count < most else { return .full }
         let ofPayer = kept.keys.count { $0.payer == payer } + taken.count { $0.payer == payer }
         guard ofPayer < mostOfPrincipal else { return .tooManyOfYours }
         guard !hasShare || Share.allows(1, own: ofPayer, used: kept.count + taken.count, limit: most) else { return .shareUsed }
+        guard isAdministrator || kept.count + taken.count < most - reserved else { return .shareUsed }
         tickets += 1
         let ticket = Ticket(number: tickets, payer: payer)
         kept[ticket] = now + APILimits.eventStreamBeginning

@@ -82,7 +82,10 @@ final class Callers: Sendable {
         remedy: String = "Close one of them, use another server, or try again later."
     ) async throws(APIRefusal) -> ConcurrencyLimit.Ticket {
         let cause: String
-        switch await permits.keep(for: caller.payer, hasShare: caller.hasShares, at: clock.now().monotonic) {
+        let isAdministrator = caller.role == .administrator
+        switch await permits.keep(
+            for: caller.payer, hasShare: caller.hasShares, isAdministrator: isAdministrator, at: clock.now().monotonic)
+        {
         case .kept(let ticket): return ticket
         case .tooManyOfYours: cause = "You have reached your limit of \(permits.mostOfPrincipal) \(occupants) on this server."
         case .shareUsed: cause = "You have used your share of the \(permits.most) \(occupants) on this server."
