@@ -53,13 +53,15 @@ import Testing
             scene.pool.crash(other)
             scene.pool.restart(other.id)
         }
-        scene.pool.advance(milliseconds: 22_000)
+        scene.pool.advance(milliseconds: 15_000)
+        #expect(server.runningDomains.isEmpty)
+        scene.pool.advance(milliseconds: 7_000)
         #expect(scene.pool.state.servers[server.id]?.lease.renewal == .otherStorage)
         scene.leases.slots.mountOriginal(on: server)
         scene.pool.advance(milliseconds: 5_000)
 
         #expect(scene.pool.state.servers[server.id]?.lease.renewal == .both)
-        #expect(scene.events == [] && scene.pool.report.violations == [])
+        #expect(scene.events == [.frozen, .thawed] && scene.pool.report.violations == [])
     }
 
     @Test("a copy that comes while the others lack the storage renews no lease", arguments: [false, true])

@@ -176,7 +176,7 @@ def reboot_guest_without_master(turn):
 
 @case
 def copied_share(turn):
-    """The server renews its lease on a copy, so its silence proves nothing."""
+    """The server writes its beats to a copy, so its silence proves nothing."""
     turn.begin(turn.one, "main-copied")
     time.sleep(15)
     turn.hold(turn.long + 5, turn.one, "network-cut")

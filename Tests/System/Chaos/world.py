@@ -119,11 +119,6 @@ class World:
             pauses = spans(set(range(domain.start, domain.stop)) - domain.running)
             domain.frozen = union(pause for pause in pauses if not self.barred[domain.server].isdisjoint(pause))
 
-    def unproven_copy(self, server):
-        """The times with a copy of the slots that came while no other server wrote beats. Nobody can tell it from the slots."""
-        outage = set.intersection(*(self.during(other, *WITHOUT_SLOTS) for other in self.servers if other != server))
-        return union(span for span in spans(self.during(server, "main-copied")) if span.start in outage)
-
     def conclude(self):
         """Where the world is unsure, each set errs in favour of the pool."""
         half = (len(self.servers) + 1) // 2
@@ -135,7 +130,7 @@ class World:
         masterless = self.without_majority | elections | self.anywhere("disk-slow", "disk-full")
         self.without_master = {server: troubled[server] | masterless for server in self.servers}
         without_slots = {server: self.during(server, *WITHOUT_SLOTS) for server in self.servers}
-        self.without_renewal = {server: self.without_master[server] & prolong(without_slots[server] | self.unproven_copy(server), SECOND)
+        self.without_renewal = {server: self.without_master[server] & prolong(without_slots[server] | self.during(server, "main-copied"), SECOND)
                                 for server in self.servers}
         self.stalled = {server: self.during(server, "stalled", "holder-stopped") for server in self.servers}
         silent = [self.during(server, *SILENT) for server in self.servers]

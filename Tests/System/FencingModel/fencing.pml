@@ -19,8 +19,9 @@
  *  14 the master reads the slot before it writes its intent     15 a late write or an erasure restores the order block
  *  16 the server notes the order block without a lease          17 a late beat overwrites the appeal
  *  18 the server trusts a copy                                  19 the bar is lifted for the appeal
- * `spin -DCOPY -DD=1 -DR=1 -a` has the check of new slots. It holds only under the assumptions below. There must fail:
- *  21 the master's answer replaces the check    22 a new session clears the mismatch    23 a master fences by unchecked slots
+ * `spin -DCOPY -DD=1 -DR=1 -a` has the check of new slots. There must fail:
+ *  21 the master's answer replaces the check                    22 a mismatch in the log replaces the check
+ *  23 a master fences by unchecked slots                        24 the check needs no beat of the server itself
  * `spin -DCALM=N -a`, 1 to 6: nothing stalls, but there are outages; the machine must survive them (last part of this file).
  *   There must fail: CALM=1 with BREAK=11 (no slots), CALM=3 with 12 (destroy instead of freeze) and 13 (no bar), CALM=6 with 20 (no appeal).
  * `spin -DWATCHDOG -DD=4 -DR=1 -a`: the bound R itself. There BREAK=1 to 4 must fail. */
@@ -175,13 +176,8 @@ inline elect()  { sinceAnswer = (BREAK == 8 -> T : 0); quiet = false; intent = f
 /* The server or another master mounts a copy of the slots. Most servers stay on the original, and may lack it at any time.
  * Requests, beats and commits take no time here, and no write hangs.
  *
- * The code does not ensure these assumptions. `-DGAP=N` drops one, and then the machine runs twice:
- *   1 no master clears the mismatch by a beat from before the copy     2 the agent's state has no mismatch that the log has cleared
- *   3 the server does not return to a copy that it has left            4 no master clears its own mismatch by a helper's read
- *   5 a master knows of its copy before it reads there; its holder needs a beat for that, and an earlier one on the original */
-#ifndef GAP
-#define GAP 0
-#endif
+ * The model assumes that a master knows of its copy before it fences by it. Its holder needs a beat for that, and an earlier one on the
+ * original. The code cannot ensure this, so the manual names the case as a limit of the promise. */
 bool leads;                                /* the server is the master itself */
 bool wroteCopy, another;                   /* its last beat went to a copy; it has mounted a new copy since */
 bool replaced, noted;                      /* `SlotMemory`: no beat renews the lease; an appeal may succeed */
@@ -189,8 +185,7 @@ bool passed, trusting;                     /* `SlotCheck.hasPassed`; `trustSlots
 bool mismatch, applied;                    /* `otherStorage` in the log; in the state of the server's agent */
 bool missing, reported, elsewhere;         /* the master's slots lack the last beat; a request has named it; a read has missed it */
 bool recent;                               /* the master has found a new beat in this tick */
-bool astray;                               /* another master reads a copy */
-#define doubts (astray && GAP != 5)        /* `SlotWatch.isDoubted` there */
+bool astray;                               /* another master reads a copy: `SlotWatch.isDoubted` */
 #define sameFile (copied == wroteCopy && !another)
 
 inline visit() {
@@ -220,20 +215,19 @@ active proctype pool() {
        :: !lease && noted && sameFile && !changed -> visit(); slot = D; machine = RUNS       /* an appeal */
        :: true -> copied = true; another = true
        :: copied -> copied = false; another = false
-       :: GAP == 3 && wroteCopy -> copied = true
+       :: wroteCopy -> copied = true
        /* the server's agent */
-       :: replaced && !copied -> passed = true
+       :: replaced && !copied && (!wroteCopy || BREAK == 24) -> passed = true
        :: true -> applied = mismatch
-       :: replaced && (passed || applied) -> trusting = true; passed = false
+       :: replaced && (passed || applied && BREAK == 22) -> trusting = true; passed = false
        :: trusting -> trusting = false; replaced = false
-       :: true -> passed = false; mismatch = mismatch && BREAK != 22                         /* it starts again */
+       :: true -> passed = false                                                             /* it starts again */
        /* the master */
        :: !leads -> watch()
        :: !leads && !astray -> astray = true
        :: (leads -> copied : elsewhere) -> mismatch = true
-       :: (leads -> !copied || GAP == 4 : recent && !elsewhere && (!wroteCopy || GAP == 1)) ->
-            mismatch = false; applied = applied && GAP == 2
-       :: !leads && !mismatch && !elsewhere && (!doubts || BREAK == 23) -> fence(); commit()
+       :: leads || recent && !elsewhere -> mismatch = false         /* also by an old beat, or by a helper's read */
+       :: !leads && !mismatch && !elsewhere && (!astray || BREAK == 23) -> fence(); commit()
        :: !fenced ->                                                  /* the new master may have had no request, and no read for long */
             elect(); sinceBeat = 0; reported = false; elsewhere = false; recent = false; astray = false;
             missing = wroteCopy;

@@ -162,11 +162,11 @@ struct LeaseKeeper: Sendable {
         return proposals
     }
 
-    /// Lets the holder use new slots if most servers use them too, or if the log forbids each master to fence this server by time.
+    /// Lets the holder use new slots if most servers use them too. A mismatch in the log is not enough, because a master may clear it.
     private mutating func checkSlots(_ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) {
         guard let status = holder.status(at: pass.now) else { return }
         let isInLog = state.servers[pass.identity.server]?.lease.renewal == .otherStorage
-        if status.hasNewSlots, let check = slots.check, check.hasPassed || isInLog {
+        if status.hasNewSlots, let check = slots.check, check.hasPassed {
             holder.tell(.trustSlots(stamp: check.stamp), &effects)
             slots.check = nil
         }
@@ -174,7 +174,7 @@ struct LeaseKeeper: Sendable {
             slots.check = nil
             return
         }
-        slots.check = slots.check ?? SlotCheck(among: state.activeServers, stamp: status.stamp, at: pass.now)
+        slots.check = slots.check ?? SlotCheck(by: pass.identity.server, among: state.activeServers, stamp: status.stamp, at: pass.now)
     }
 
     /// The orders for the servers that must give up their machines, or have lost them. A former master may overwrite an order, so the
