@@ -61,7 +61,7 @@ import Testing
         scene.pool.advance(milliseconds: 5_000)
 
         #expect(scene.pool.state.servers[server.id]?.lease.renewal == .both)
-        #expect(scene.events == [.frozen, .thawed] && scene.pool.report.violations == [])
+        #expect(!scene.hasLosses && !server.runningDomains.isEmpty && scene.pool.report.violations == [])
     }
 
     @Test("a copy that comes while the others lack the storage renews no lease", arguments: [false, true])
