@@ -100,7 +100,7 @@ struct RestoreTests {
         try old("account create sara --role user --group shop")
         try old("account lock sara")
         try old("vm create web --memory 64M --disk 21M --disk 9M --group shop --cd tools")
-        try old("vm create db --memory 96M --disk 9M --ip 10.0.20.207")
+        try old("vm create db --memory 96M --disk 9M --group shop --ip 10.0.20.207")
         try old("vm create scratch --memory 64M")
         for name in ["web", "db"] {
             try old.scribble(on: name)

@@ -71,7 +71,7 @@ package struct MachineRestore {
         if group == nil, !isTrial, let former = source.backup.subject.labels["groupName"] {
             notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")
         }
-        try restoreDisks(&settings, for: name, group: group, keepsNames: !isCopy, shares: mustBeOriginal)
+        try restoreDisks(&settings, for: name, group: group, volumeAccess(in: group), keepsNames: !isCopy, shares: mustBeOriginal)
         for disk in settings.disks where disk.access.isShared && !mustBeOriginal {
             notes.append("The machine gets a disk of its own as \(disk.virtualDevice), and no longer shares it with other machines.")
         }
@@ -113,7 +113,7 @@ package struct MachineRestore {
     ///   - shares: gives the machine the shared disks that have come back with another machine.
     ///   - present: the devices that may stay as they are, because the machine has them now.
     private mutating func restoreDisks(
-        _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, keepsNames: Bool,
+        _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, _ access: VolumeAccess, keepsNames: Bool,
         shares: Bool = false, present: [DiskConfiguration] = []
     ) throws(APIRefusal) {
         for file in settings.ownBootFiles {
@@ -122,7 +122,7 @@ package struct MachineRestore {
         var disks: [DiskConfiguration] = []
         for var disk in settings.disks {
             let known = saved.disks.first { $0.device == disk.virtualDevice }
-            if shares, source.has(disk.virtualDevice), let volume = sharedVolume(known, for: disk) {
+            if shares, source.has(disk.virtualDevice), let volume = sharedVolume(known, for: disk, access) {
                 (disk.script, disk.target) = (nil, state.path(of: volume))
                 notes.append("The shared disk \"\(volume.name)\" comes from the backup of another machine that has it.")
             } else if source.has(disk.virtualDevice) {
@@ -136,7 +136,8 @@ package struct MachineRestore {
                 notes.append("The machine keeps \(disk.virtualDevice) as it is now, because the backup does not have it.")
             } else if disk.target.isEmpty || present.contains(disk) {
                 // The device needs nothing from the backup.
-            } else if let iso = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)), disk.access == .read, mayInsert(iso)
+            } else if let iso = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)), disk.access == .read,
+                access.mayInsert(iso)
             {
                 disk.target = state.path(of: iso)
             } else {
@@ -154,20 +155,21 @@ package struct MachineRestore {
         throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
     }
 
-    private func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration) -> Volume? {
+    private mutating func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration, _ access: VolumeAccess) -> Volume? {
         guard disk.access.isShared || disk.access == .read,
-            let volume = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:)),
-            volume.kind == .disk
+            let volume = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:))
         else { return nil }
-        if case .failed = volume.state { return nil }
-        let path = state.path(of: volume)
-        return state.machines.contains { $0.requirements.disks.contains { $0.path == path && $0.access != .write } } ? volume : nil
+        if access.mayShare(volume, isWritten: disk.access == .sharedWrite) { return volume }
+        if volume.kind == .disk, source.has(disk.virtualDevice) {
+            notes.append("The machine does not get the pool's disk \"\(volume.name)\", because its owners do not share that disk.")
+        }
+        return nil
     }
 
-    /// A private file of another group may have the former name by now.
-    private func mayInsert(_ iso: Volume) -> Bool {
-        if case .failed = iso.state { return false }
-        return iso.kind == .iso && !iso.isFirstBoot && (iso.isApproved || iso.group == source.group(in: state)?.id)
+    /// The access of a machine in this group that gets the owner of the backup.
+    private func volumeAccess(in group: GroupReference?) -> VolumeAccess {
+        let id = state.groups.values.first { group == .numbered($0.id) || group == .named($0.name) }?.id
+        return VolumeAccess(group: id, owner: source.owner(in: state, for: nil)?.id, state: state)
     }
 
     private func requireDisks() throws(APIRefusal) {
@@ -192,7 +194,8 @@ package struct MachineRestore {
         }
         volumes.reservesSpace = true
         volumes.tagKeys = Set(machine.tags.keys.map(\.text))
-        try restoreDisks(&settings, for: machine.name, group: nil, keepsNames: false, present: present.disks)
+        let access = VolumeAccess(group: machine.group, owner: machine.owner, state: state)
+        try restoreDisks(&settings, for: machine.name, group: nil, access, keepsNames: false, present: present.disks)
         // A disk that no backup has must not go to the bin.
         if !keepsDisks, let device = SkippedDisks(of: machine, in: state).devices.first(where: source.has) {
             throw APIRefusal(
@@ -268,9 +271,11 @@ package struct MachineRestore {
         let isPathHeld = state.repositories.contains { StoragePath.isBelow(disk.hostPath ?? "", $0.place.path(of: "")) }
         if isPathHeld, source.has(disk.virtualDevice) { known.volume = "\(former.volume.prefix(80))-restored" }
         let namesake = VolumeName(known.volume).flatMap(state.volume(named:))
+        // An adopted machine may get its former owner only later.
+        let access = volumeAccess(in: machine.group.map { .numbered($0) })
         // If an unfinished disk failed, the next run would delete this machine with its adopted disks.
-        let shared = sharedVolume(known, for: disk).flatMap { $0.wasReady ? $0 : nil }
-        if let volume = shared ?? namesake.flatMap({ disk.access == .read && mayInsert($0) ? $0 : nil }) {
+        let shared = sharedVolume(known, for: disk, access).flatMap { $0.wasReady ? $0 : nil }
+        if let volume = shared ?? namesake.flatMap({ disk.access == .read && access.mayInsert($0) ? $0 : nil }) {
             notes.append("\(lost) The machine gets \"\(volume.name)\" instead.")
             return state.path(of: volume)
         }
@@ -326,7 +331,7 @@ package struct MachineRestore {
         if settings.domainType == .hardwareVirtualized, !settings.others.contains(where: { $0.key == "serial" }) {
             settings.others.append(ConfigurationSetting(key: "serial", value: .text("pty")))
         }
-        try restoreDisks(&settings, for: name, group: group, keepsNames: false)
+        try restoreDisks(&settings, for: name, group: group, volumeAccess(in: group), keepsNames: false)
         let (text, allowed) = (settings.canonicalText(), try MachineReading.parse(machine.configuration))
         let read = try MachineReading(text, named: name.text)
         // The test of a plan uses no quota. It must not run a machine that its group could never start.

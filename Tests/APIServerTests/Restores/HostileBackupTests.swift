@@ -95,6 +95,24 @@ struct HostileBackupTests {
         #expect(change.requirements.diskPaths == ["/OVS/disks/web-disk3.img"])
     }
 
+    @Test("a machine gets no shared disk and no private ISO file of other owners by its name")
+    func getsOnlyOwnVolumes() async throws {
+        try await pool.make(#"{"name": "data", "sizeMiB": 8, "repository": "main"}"#, as: "ulla")
+        let text = #"name = 'db'\nmemory = 64\ntype = 'hvm'\ndisk = ['/OVS/disks/data.img,raw,xvda,r']"#
+        _ = try await pool.createMachine(#"{"configuration": "\#(text)"}"#)
+        let state = PoolView(await pool.scene.gateway.state, seenBy: .everything)
+        let disk = try #require(state.volumes.first { $0.name.text == "data" })
+        var iso = disk
+        iso.kind = .iso
+
+        var all = ["ulla", "admin", "vera"].map { VolumeAccess(group: nil, owner: state.account(named: $0)?.id, state: state) }
+        all.append(VolumeAccess(group: GroupID(99), owner: disk.owner, state: state))
+
+        #expect(all.map { $0.mayShare(disk, isWritten: false) } == [true, true, false, false])
+        #expect(all.map { $0.mayShare(disk, isWritten: true) } == [true, false, false, false])
+        #expect(all.map { $0.mayInsert(iso) } == [true, false, false, false])
+    }
+
     @Test("the copy of a test has no network and no device of a server, and a foreign kernel needs an administrator")
     func isolatesTest() async throws {
         var restore = try await restore(Self.hostile + "\nkernel = '/etc/shadow'")
