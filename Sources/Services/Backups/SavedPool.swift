@@ -71,6 +71,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package struct Machine: Codable, Hashable, Sendable {
         package var name: String
         package var uuid: String
+        /// Its number in the pool, as in the labels of its backups.
+        package var number: String?
         package var owner: String?
         package var group: String?
         /// The identities of the repositories with its disks.
@@ -194,7 +196,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
         }
         machines = state.machinesInOrder.filter { !whole.restores.isTemporary($0.id) }.map { machine in
             Machine(
-                name: machine.name.text, uuid: machine.uuid.description, owner: machine.owner.flatMap { state.accounts[$0]?.name },
+                name: machine.name.text, uuid: machine.uuid.description, number: machine.id.description,
+                owner: machine.owner.flatMap { state.accounts[$0]?.name },
                 group: name(machine.group), repositories: Self.repositories(of: machine, state).sorted())
         }
         looseDisks = state.volumes.filter { $0.kind == .disk && state.machines(having: $0).isEmpty }.map(\.name.text).sorted()

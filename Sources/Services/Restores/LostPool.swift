@@ -36,9 +36,12 @@ package enum LostObject: Sendable {
         of pool: (saved: SavedPool, source: RestoreSource)?, _ backups: [RestoreSource], into own: PoolID?, asOf time: PoolTime? = nil
     ) -> [LostObject] {
         let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
+        let described = pool.map { DescribedMachines($0.saved, from: $0.source) }
+        func isWanted(_ one: RestoreSource) -> Bool { described.map { $0.has(one) || $0.isLater(one) } ?? true }
         // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
-        func rank(_ one: RestoreSource) -> (Int, Int, Int64) {
-            (one.isMade(by: time) ? 1 : 0, one.pool == pool?.source.backup.subject.identifier ? 1 : 0, one.backup.sequence)
+        func rank(_ one: RestoreSource) -> (Int, Int, Int, Int64) {
+            let isOfPool = one.pool == pool?.source.backup.subject.identifier
+            return (one.isMade(by: time) ? 1 : 0, isWanted(one) ? 1 : 0, isOfPool ? 1 : 0, one.backup.sequence)
         }
         let machines = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .machine }, by: \.backup.subject.identifier)
             .values.compactMap { $0.max { rank($0) < rank($1) } }
@@ -56,15 +59,17 @@ package enum LostObject: Sendable {
         objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
         for machine in machines {
             let (subject, isOfPool) = (machine.backup.subject, machine.pool == source.backup.subject.identifier)
-            if listed.contains(subject.identifier.description) || isOfPool && machine.backup.time > source.backup.time {
+            if isWanted(machine) {
                 objects.append(object(machine))
+            } else if listed.contains(subject.identifier.description) {
+                objects.append(absent(machine, "In the lost pool, a machine of other owners had the UUID of this machine."))
             } else if isOfPool {
                 objects.append(absent(machine, "The lost pool had deleted this machine."))
             } else if machine.pool != own {
                 objects.append(absent(machine, "The lost pool did not have this machine, but another pool has backed it up."))
             }
         }
-        let stored = Set(machines.map(\.backup.subject.identifier.description))
+        let stored = Set(machines.filter(isWanted).map(\.backup.subject.identifier.description))
         objects += saved.machines.filter { !stored.contains($0.uuid) }.map(LostObject.unsaved)
         let disks = Dictionary(
             grouping: backups.filter { $0.backup.subject.kind == .disk && $0.isMade(by: time) }, by: \.backup.subject.name)
@@ -151,7 +156,7 @@ package enum LostObject: Sendable {
 
     /// The change for a present object whose owner or members came back after it, for example because they needed a confirmation.
     ///
-    /// - Parameter described: all machines of the lost pool.
+    /// - Parameter described: the machines of the lost pool that may get their former owners.
     package func completion(in state: PoolView, by caller: Caller, described: [SavedPool.Machine]) -> (command: PoolCommand, note: String)?
     {
         switch self {
@@ -175,7 +180,7 @@ package enum LostObject: Sendable {
             else { return nil }
             let command = PoolCommand.machine(.numbered(machine.id), .assign(owner: .numbered(owner.id), group: nil))
             return (command, "The machine gets its former owner \(owner.name).")
-        case .unsaved(let machine): return machine.formerOwner(in: state)
+        case .unsaved(let machine): return described.contains(machine) ? machine.formerOwner(in: state) : nil
         case .group(let saved):
             // An adoption creates its groups without a quota.
             guard let group = GroupName(saved.name).flatMap(state.group(named:)), group.quota == GroupQuota(), saved.quota != group.quota

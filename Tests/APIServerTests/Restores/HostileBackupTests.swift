@@ -172,6 +172,28 @@ struct HostileBackupTests {
         #expect(outcome(asOf: 6) == ["early", "6", "5"])
     }
 
+    @Test("the UUID of a deleted machine neither brings it back nor gives it to a user", arguments: [false, true])
+    func doubtsUUID(isSameMachine: Bool) async throws {
+        let lost = UniqueIdentifier(high: 1, low: 1)
+        let target = try #require(BackupName("vault"))
+        let labels = ["pool": lost.description, "ownerName": "admin", "machine": isSameMachine ? web.id.description : "1"]
+        func backup(of kind: BackupSubject.Kind, _ uuid: UniqueIdentifier) -> RestoreSource {
+            let subject = BackupSubject(kind: kind, identifier: uuid, name: "hr", labels: labels)
+            return RestoreSource(ListedBackup(StoredBackup(id: "1", subject: subject, time: .zero, sequence: 1, disks: []), at: target))
+        }
+        let state = PoolView(await pool.scene.gateway.state, seenBy: .everything)
+        var saved = SavedPool(await pool.scene.gateway.state)
+        saved.machines[0].owner = "ulla"
+        let backups = [backup(of: .machine, web.uuid)]
+
+        let objects = LostObject.all(of: (saved, backup(of: .pool, lost)), backups, into: nil)
+        let described = DescribedMachines(saved, from: backup(of: .pool, lost)).undisputed(among: backups)
+
+        let isRestored = objects.contains { $0.source != nil }
+        let isAssigned = objects.contains { $0.completion(in: state, by: .server(ServerID(1)), described: described) != nil }
+        #expect(isRestored == isSameMachine && isAssigned == isSameMachine)
+    }
+
     @Test("only damage leads to an older backup, and only to one of the same machine")
     func skipsDamagedBackups() async throws {
         let target = try #require(BackupName("vault"))

@@ -159,7 +159,7 @@ struct SpecTests {
         try await expectSettings(in: machine("db", in: new), except: "owner cloudInit")
         let saved = try stored(SavedPool(await old.scene.gateway.state))
         for object in [LostObject.group(saved.groups[0]), .unsaved(saved.machines[0])] {
-            try await apply(object.completion(in: view(new), by: Self.root, described: [])?.command, to: new)
+            try await apply(object.completion(in: view(new), by: Self.root, described: saved.machines)?.command, to: new)
         }
         let adopted = try await machine("db", in: new)
         var restore = try await backup()

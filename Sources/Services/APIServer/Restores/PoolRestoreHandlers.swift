@@ -61,6 +61,7 @@ struct PoolRestoreHandlers: Handlers {
         }
         if wanted.next == nil, wanted.dryRun != true { try await deleteFailedMachines(among: objects, request) }
         let (first, end) = (min(wanted.next ?? 0, objects.count), clock.now().monotonic + APILimits.adoptionTime)
+        let described = pool.map { DescribedMachines($0.saved, from: $0.source).undisputed(among: backups) } ?? []
         var done: [RestoredObjectDocument] = []
         for object in objects[first...].prefix(APILimits.adoptedObjects) where done.isEmpty || clock.now().monotonic < end {
             var document = object.document
@@ -73,7 +74,7 @@ struct PoolRestoreHandlers: Handlers {
             {
                 document.notes.append("Another pool has made the newer backup \(newer.shortName) of this machine.")
             }
-            do throws(APIRefusal) { try await restore(object, of: pool?.saved, among: usable, &document, wanted, caller, request) } catch {
+            do throws(APIRefusal) { try await restore(object, of: described, among: usable, &document, wanted, caller, request) } catch {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
                 (document.status, document.notes) = ("failed", [error.problem.whole])
@@ -153,7 +154,7 @@ struct PoolRestoreHandlers: Handlers {
     }
 
     private func restore(
-        _ object: LostObject, of pool: SavedPool?, among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
+        _ object: LostObject, of described: [SavedPool.Machine], among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
         _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) {
         let isTrial = wanted.dryRun == true
@@ -166,7 +167,7 @@ struct PoolRestoreHandlers: Handlers {
                     document.notes.append(
                         "The machine stays as it is. If it is from another time, run `ovm backup restore \(source.shortName) --in-place`.")
                 }
-                if let completion = object.completion(in: try await state(request), by: caller, described: pool?.machines ?? []) {
+                if let completion = object.completion(in: try await state(request), by: caller, described: described) {
                     if !isTrial { _ = try await writes.write(completion.command, for: request) }
                     document.notes.append(completion.note)
                 }
