@@ -81,6 +81,7 @@ package struct ReturnReview {
             name = machine.name.text
             try add(machine.hostSettings, in: machine.configuration, creating: created)
             add(machine.requirements.disks, creating: created)
+            add(machine.requirements.interfaces, besides: [])
         case .createTemplate(let template):
             name = template.name.text
             try add(template.hostSettings, in: template.configuration, creating: created)
@@ -90,6 +91,7 @@ package struct ReturnReview {
             name = machine?.name.text ?? ""
             try add(change.hostSettings, in: change.configuration, creating: created)
             add(change.requirements.disks.added(to: machine?.requirements.disks ?? []), creating: created)
+            add(change.requirements.interfaces, besides: machine?.requirements.interfaces ?? [])
         case .restore(.create(let creation, _)): try add(creation, creating: created)
         case .createAccount(let account) where account.role == .administrator:
             name = account.name
@@ -161,6 +163,27 @@ package struct ReturnReview {
             guard !created.contains(path), !volumePaths.contains(path), state.needsAdministrator(forDisk: path) else { continue }
             settings.append(("the disk \(Self.quoted(disk.path))", "path \(disk.path) \(disk.access.rawValue)"))
         }
+    }
+
+    /// Lists the settings that the pool's `InterfaceReview` accepts only from an administrator.
+    private mutating func add(_ interfaces: [InterfaceRequirement], besides present: [InterfaceRequirement]) {
+        for interface in interfaces {
+            let network = state.network(of: interface)
+            let bridge = interface.vlan == nil ? interface.bridge : network?.name.text ?? interface.bridge
+            // An interface that the machine still has keeps its present settings.
+            guard !present.contains(where: { $0.address == interface.address && $0.bridge == bridge }) else { continue }
+            let place = Self.quoted(bridge)
+            if interface.settings.isTrusted { settings.append(("a trusted interface in \(place)", "trusted \(bridge)")) }
+            for address in interface.settings.allAddresses where Self.needsAdministrator(address, in: network) {
+                settings.append(("the address \(address) in \(place)", "address \(address) \(bridge)"))
+            }
+        }
+    }
+
+    private static func needsAdministrator(_ address: IPAddress, in network: Network?) -> Bool {
+        if address.isLinkLocal || network?.nameServers.contains(address) == true { return true }
+        guard let range = network?.range(of: address.version) else { return false }
+        return !range.addresses.contains(address) || range.gateway == address
     }
 
     /// The text is hostile, and goes to a terminal.

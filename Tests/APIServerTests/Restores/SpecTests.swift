@@ -190,6 +190,27 @@ struct SpecTests {
         #expect(asks == [false, true, true])
     }
 
+    @Test("a trusted interface needs a confirmation, and so does an address that a user could not choose")
+    func reviewsInterfaces() async throws {
+        let network = """
+            {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"ranges": ["10.0.20.50-250/24"], "nameServers": ["10.0.20.53"]}}
+            """
+        _ = try await new.scene.send("POST", "/v1/networks", network)
+        let state = await view(new)
+        var restore = try await backup()
+        let command = try restore.newMachine(named: nil, group: nil, by: Self.root)
+        guard case .restore(.create(.createMachine(var db), _)) = command else { throw Scene.Unexpected.stream }
+        db.requirements.interfaces[0].bridge = "lan"
+
+        var asks = [try ReturnReview(command, state, .none).confirmation != nil]
+        for text in ["10.0.20.60", "10.0.20.7", "10.0.20.53", "fe80::1"] {
+            db.requirements.interfaces[0].settings = InterfaceSettings(sharedAddresses: [try #require(IPAddress(text))])
+            asks.append(try ReturnReview(.createMachine(db), state, .none).confirmation != nil)
+        }
+
+        #expect(asks == [true, false, true, true, true])
+    }
+
     @Test("a clone and a machine from a template get the firewall, but no address, tag or lock")
     func copiesMachine() async throws {
         _ = try await old.scene.send("POST", "/v1/vms/db/clone", #"{"name": "clone"}"#)
