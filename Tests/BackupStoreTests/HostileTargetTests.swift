@@ -44,6 +44,14 @@ struct HostileTargetTests {
         #expect(try scene.shell("cat other/* && test ! -e target/data/cd") == "x")
     }
 
+    @Test("only a regular file of a folder target is read")
+    func readsNoDevice() throws {
+        let scene = try Scene()
+        let call = StoreCall(settings: BackupStoreSettings(folder: scene.folder), stop: CallStop(), work: try WorkFolder(in: scene.folder))
+
+        #expect(throws: BackupError.self) { try FolderFiles(folder: "/dev", call: call).read("null", limit: 8) }
+    }
+
     @Test(
         "a manifest with wrong pieces is refused",
         arguments: [

@@ -17,7 +17,12 @@ struct FolderFiles: TargetFiles {
     func read(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
         // `cd` does not report the cause of a failure, and `ls` does.
         let look = #"ls -d "$0/$3" >/dev/null || exit; "#
-        let reader = program(look + Self.entry(creating: false) + #"exec dd if="$2" iflag=nofollow bs=64K status=none"#, on: name, [name])
+        // A device at the target would be a disk of this server.
+        let script = """
+            [ -f "$2" ] || [ ! -e "$2" ] || { echo "$0/$3 is no regular file. Remove it." >&2; exit 1; }
+            exec dd if="$2" iflag=nofollow bs=64K status=none
+            """
+        let reader = program(look + Self.entry(creating: false) + script, on: name, [name])
         let (end, bytes) = try reader.output(limit: limit)
         if end.isSuccess { return bytes }
         guard end.errors.contains("No such file") else { throw Faults.error(in: end.errors) }
