@@ -82,6 +82,19 @@ struct HostileBackupTests {
         #expect(change.requirements.diskPaths == ["/OVS/disks/db-disk3.img", "/OVS/disks/db-disk2.img"] && restore.notes.count == 1)
     }
 
+    @Test("the audit log learns the disks of each kind of restore")
+    func namesDisks() async throws {
+        let restore = try await restore("disk = ['/a,raw,xvda,w']")
+        var each = Array(repeating: restore, count: 4)
+
+        let commands = [
+            try each[0].newMachine(named: nil, group: nil, by: .server(ServerID(1))), try each[1].replace(web, keepsDisks: false),
+            try each[2].attach(nil, to: web), try each[3].test(of: web, RestoreProbe(), group: nil),
+        ]
+
+        #expect(commands.map { $0.machineDisks.count } == [1, 1, 2, 1])
+    }
+
     @Test("a restored disk gets no name that the backups of its machine leave out")
     func avoidsSkippedName() async throws {
         var machine = web

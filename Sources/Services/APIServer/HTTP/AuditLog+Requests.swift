@@ -159,9 +159,12 @@ extension AuditLog {
 
 extension PoolCommand {
     /// The disks that a machine has after this command, if the command can give it one.
-    fileprivate var machineDisks: [MachineDisk] {
+    var machineDisks: [MachineDisk] {
         switch self {
-        case .createMachine(let definition): definition.requirements.disks
+        case .createMachine(let definition), .restore(.test(_, let definition, _)): definition.requirements.disks
+        case .restore(.create(let creation, _)): creation.machineDisks
+        case .restore(.replace(_, let change, _, _)): change.requirements.disks
+        case .restore(.attach(_, let change, _)): change.disks
         case .machine(_, .changeDevice(let change)) where [.attachDisk, .insertMedium].contains(change.operation.kind): change.disks
         case .machine(_, .change(let change)): change.configuration?.requirements.disks ?? []
         default: []
