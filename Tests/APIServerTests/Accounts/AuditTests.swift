@@ -1,4 +1,5 @@
 import AgentCore
+import AgentPorts
 import APIDocuments
 import Logging
 import PoolModel
@@ -7,6 +8,7 @@ import Synchronization
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Keeps the lines of the audit log.
 final class AuditLines: Sendable {
@@ -54,6 +56,18 @@ struct AuditTests {
                 "refused account=operator/admin address=10.0.0.7 request=stopMachine path=/v1/vms/web01/stop status=409 refusal="
                     + PoolRefusalType.machineStateForbids.rawValue,
             ], "reads are left out")
+    }
+
+    @Test("a long folder name does not hide the name of a file from a backup")
+    func recordsFileName() throws {
+        let subject = BackupSubject(kind: .machine, identifier: StorageScene.main, name: "web")
+        let backup = StoredBackup(id: "1", subject: subject, time: .zero, sequence: 1, disks: [])
+        let request = try APIRequest(method: "GET", target: "/", headers: [:], credential: .nothing) { _ in [] }
+        let path = "/xvda/\(String(repeating: "d", count: 250))/payroll"
+
+        AuditLog(audit.logger).recordReading("download", path, of: backup, by: Scene.admin, request)
+
+        #expect(audit.lines.first?.contains(" file=payroll ") == true)
     }
 
     @Test("without a master, the log of a console can be read, and the audit log has the reader; otherwise an event has the reader")

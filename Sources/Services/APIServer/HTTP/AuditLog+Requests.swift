@@ -124,11 +124,12 @@ extension AuditLog {
             ])
     }
 
-    /// Records that somebody gets a folder or a file of a backup.
+    /// Records that somebody gets a folder or a file of a backup. A long path is cut, so its last name has a field of its own.
     func recordReading(_ what: String, _ path: String, of backup: StoredBackup, by principal: Principal, _ request: APIRequest) {
+        let name = path.utf8.split(separator: UInt8(ascii: "/")).last.map { String(decoding: $0, as: UTF8.self) }
         record(
             what, ["account": principal.word, "address": request.host, "request": request.operation, "path": path],
-            and: [Self.fields(of: backup)])
+            and: [["file": name], Self.fields(of: backup)])
     }
 
     /// Records a request with a wrong credential.
