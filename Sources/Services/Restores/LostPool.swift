@@ -197,10 +197,12 @@ package struct LostObjectReading {
     package private(set) var notes: [String] = []
     package let state: PoolView
     private let repository: String?
+    private let survivors: SurvivingFiles
     /// In a dry run, the pool lacks the objects before this one.
     private let isTrial: Bool
 
-    package init(_ state: PoolView, _ wanted: RestorePoolRequest) {
+    package init(_ state: PoolView, _ wanted: RestorePoolRequest, beside survivors: SurvivingFiles = SurvivingFiles()) {
+        self.survivors = survivors
         self.state = state
         repository = wanted.repository
         isTrial = wanted.dryRun == true
@@ -265,10 +267,16 @@ package struct LostObjectReading {
     /// Nil if the backup lacks the file.
     package mutating func command(_ file: SavedPool.File, from source: RestoreSource) throws(APIRefusal) -> PoolCommand? {
         guard !lacks([file], in: source) else { return nil }
-        var volumes = try RestoredVolumes(from: source, repository: repository, state)
+        var volumes = try RestoredVolumes(from: source, repository: repository, beside: survivors, state)
         _ = try volumes.add(
             file.image, .iso, named: try valid(VolumeName(file.name), "name").text, after: file.name, formerRepository: file.repository,
             group: group(file.group), isApproved: file.isApproved)
+        // Machines and later runs find an ISO file only by its name.
+        if let survivor = volumes.renamed.first?.survivor {
+            throw APIRefusal(
+                .conflict, cause: survivor.mention,
+                remedy: "Adopt it with \(survivor.adoption), or move it away if you do not trust it. Then restore the pool again.")
+        }
         let volume = volumes.definitions[0]
         guard volume.name.text == file.name || isTrial else {
             throw APIRefusal(.conflict, cause: "A disk of this pool has the name of the ISO file.", remedy: "Rename that disk.")
@@ -280,9 +288,8 @@ package struct LostObjectReading {
         -> PoolCommand?
     {
         guard !lacks(template.disks, in: source) else { return nil }
-        var (volumes, settings) = (
-            try RestoredVolumes(from: source, repository: repository, state), try MachineReading.parse(template.configuration).settings
-        )
+        var volumes = try RestoredVolumes(from: source, repository: repository, beside: survivors, state)
+        var settings = try MachineReading.parse(template.configuration).settings
         for index in settings.disks.indices where !settings.disks[index].target.isEmpty {
             let path = settings.disks[index].hostPath.map(StoragePath.normalized)
             let file = try valid(template.disks.first { $0.path == path }, "disk")
@@ -290,6 +297,7 @@ package struct LostObjectReading {
                 file.image, .templateDisk, named: file.name, after: template.name, formerRepository: file.repository,
                 group: group(template.group), isApproved: file.isApproved)
         }
+        notes += volumes.notes
         let text = settings.canonicalText()
         let read = try MachineReading(text, named: template.name)
         return .createTemplate(

@@ -23,15 +23,16 @@ package struct MachineRestore {
     private var volumes: RestoredVolumes
 
     /// - Parameter repository: the name of the repository for all disks. Nil prefers their former ones.
-    package init(_ source: RestoreSource, _ saved: SavedMachine, repository: String?, _ state: PoolView, _ review: HypervisorReview)
-        throws(APIRefusal)
-    {
+    package init(
+        _ source: RestoreSource, _ saved: SavedMachine, repository: String?, beside survivors: SurvivingFiles = SurvivingFiles(),
+        _ state: PoolView, _ review: HypervisorReview
+    ) throws(APIRefusal) {
         self.source = source
         self.saved = saved
         self.state = state
         self.review = review
         original = try MachineReading.parse(saved.configuration)
-        volumes = try RestoredVolumes(from: source, repository: repository, state)
+        volumes = try RestoredVolumes(from: source, repository: repository, beside: survivors, state)
         volumes.tagKeys = Set(saved.spec.tags.compactMap { TagSelector($0)?.key.text })
         if source.allowsHoles {
             notes.append("Pieces that cannot be read become zeros. An event lists them for each disk: `ovm event ls`.")
@@ -151,14 +152,15 @@ package struct MachineRestore {
             disks.append(disk)
         }
         settings.disks = disks
+        notes += volumes.notes
         guard let lost = source.backup.disks.first(where: { disk in !disks.contains { $0.virtualDevice == disk.name } }) else { return }
         throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
     }
 
     private mutating func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration, _ access: VolumeAccess) -> Volume? {
-        guard disk.access.isShared || disk.access == .read,
-            let volume = known.flatMap({ VolumeName($0.volume) }).flatMap(state.volume(named:))
-        else { return nil }
+        guard disk.access.isShared || disk.access == .read, let name = known.flatMap({ VolumeName($0.volume) }) else { return nil }
+        let substitute = volumes.survivors.has(name, .disk) ? volumes.survivors.substitute(for: name.text, .disk) : nil
+        guard let volume = state.volume(named: name) ?? substitute.flatMap(state.volume(named:)) else { return nil }
         if access.mayShare(volume, isWritten: disk.access == .sharedWrite) { return volume }
         if volume.kind == .disk, source.has(disk.virtualDevice) {
             notes.append("The machine does not get the pool's disk \"\(volume.name)\", because its owners do not share that disk.")
@@ -269,7 +271,9 @@ package struct MachineRestore {
         var known = former
         // A new repository may have the place of the lost one, and no new volume can have a path that a machine has.
         let isPathHeld = state.repositories.contains { StoragePath.isBelow(disk.hostPath ?? "", $0.place.path(of: "")) }
-        if isPathHeld, source.has(disk.virtualDevice) { known.volume = "\(former.volume.prefix(80))-restored" }
+        if isPathHeld, source.has(disk.virtualDevice) {
+            known.volume = volumes.survivors.substitute(for: former.volume, former.isISO ? .iso : .disk)?.text ?? former.volume
+        }
         let namesake = VolumeName(known.volume).flatMap(state.volume(named:))
         // An adopted machine may get its former owner only later.
         let access = volumeAccess(in: machine.group.map { .numbered($0) })
@@ -356,15 +360,25 @@ struct RestoredVolumes {
     var reservesSpace = false
     /// The tags of the machine. One may still name a disk that is gone, and backups would leave out a new disk with that name.
     var tagKeys: Set<String> = []
+    let survivors: SurvivingFiles
+    /// The volumes that have another name, because a file has their former path.
+    private(set) var renamed: [(name: VolumeName, survivor: SurvivingFiles.File)] = []
     private let source: RestoreSource
     private let state: PoolView
     private let wanted: Repository?
     /// The repository of the first volume.
     private var home: Repository?
 
-    init(from source: RestoreSource, repository: String?, _ state: PoolView) throws(APIRefusal) {
+    init(from source: RestoreSource, repository: String?, beside survivors: SurvivingFiles, _ state: PoolView) throws(APIRefusal) {
+        self.survivors = survivors
         (self.source, self.state) = (source, state)
         wanted = try repository.map { (name) throws(APIRefusal) in try state.repository(atPath: name) }
+    }
+
+    var notes: [String] {
+        renamed.map { name, file in
+            "\(file.mention) It may be newer than the backup, whose disk gets the name \"\(name)\". \(file.adoption) adopts the file."
+        }
     }
 
     /// Adds a volume, and returns its path.
@@ -388,9 +402,13 @@ struct RestoredVolumes {
         let numbered = (1...APILimits.volumeNumbers).lazy.compactMap { VolumeName("\(owner.prefix(88))-disk\($0)") }
         func isFree(_ name: VolumeName) -> Bool {
             !definitions.contains { $0.name == name } && !state.isTaken(name) && !state.isTaken(path: path(name))
+                && survivors.files[path(name)] == nil
         }
         func isFit(_ name: VolumeName) -> Bool { isFree(name) && !tagKeys.contains("no-backup.\(name.text)") }
-        guard let name = name.flatMap(VolumeName.init).flatMap({ isFree($0) ? $0 : nil }) ?? numbered.first(where: isFit) else {
+        let usual = name.flatMap(VolumeName.init)
+        let survivor = usual.flatMap { survivors.files[path($0)] }
+        let preferred = survivor == nil ? usual : usual.flatMap { survivors.substitute(for: $0.text, kind) }
+        guard let name = preferred.flatMap({ isFree($0) ? $0 : nil }) ?? numbered.first(where: isFit) else {
             throw APIRefusal(
                 .conflict, cause: "The pool found no free name for a disk of \(APIRefusal.shown(owner)).",
                 remedy: "Delete a disk with a similar name, if you no longer need it.")
@@ -399,6 +417,7 @@ struct RestoredVolumes {
             name: name, kind: kind, repository: .numbered(repository.id), origin: .backup(content), group: group)
         (definition.isPrivate, definition.isFirstBoot) = (!isApproved, isFirstBoot && kind == .iso)
         definitions.append(definition)
+        if let survivor { renamed.append((name, survivor)) }
         home = home ?? repository
         return path(name)
     }

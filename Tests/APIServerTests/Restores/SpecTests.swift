@@ -106,13 +106,21 @@ struct SpecTests {
         try APIJSON.decode(Saved.self, from: Data(try APIJSON.bytes(of: saved)))
     }
 
-    private func backup() async throws -> MachineRestore {
+    private func backup(beside survivors: SurvivingFiles = SurvivingFiles()) async throws -> MachineRestore {
         let db = try await machine("db", in: old)
         let subject = BackupSubject(kind: .machine, identifier: db.uuid, name: "db", labels: ["groupName": "shop", "ownerName": "ulla"])
         let disks = ["xvda", "xvdb"].map { StoredBackup.Disk(name: $0, bytes: 8 << 20, dataBytes: 0) }
         let backup = StoredBackup(id: String(repeating: "b", count: 64), subject: subject, time: .zero, sequence: 1, disks: disks)
         let source = RestoreSource(ListedBackup(backup, at: try Self.vault().name))
-        return try MachineRestore(source, try stored(SavedMachine(db, await view(old))), repository: nil, await view(new), .none)
+        return try MachineRestore(
+            source, try stored(SavedMachine(db, await view(old))), repository: nil, beside: survivors, await view(new), .none)
+    }
+
+    private func survivors(_ files: String...) async -> SurvivingFiles {
+        for file in files { new.volumes.add(file, bytes: 8 << 20) }
+        new.volumes.lose(SurvivingFiles.absentFile)
+        let state = await view(new)
+        return await SurvivingFiles(in: state.repositories, new.volumes, state)
     }
 
     private func expectSettings(in returned: VirtualMachine, except exceptions: String = "") async throws {
@@ -172,6 +180,16 @@ struct SpecTests {
         try await expectSettings(in: db)
         #expect(db.requirements.diskPaths == ["/OVS/disks/db-disk1.img", "/OVS/disks/db-disk2-restored.img"])
         #expect(!texts.values.joined().contains("secret"))
+    }
+
+    @Test("a restored disk does not get the path of a surviving file, and a note names that file")
+    func avoidsSurvivor() async throws {
+        var restore = try await backup(beside: survivors("disks/db-disk1.img", "disks/db-disk1-restored.img"))
+
+        let command = try restore.newMachine(named: nil, group: nil, by: Self.root)
+
+        #expect(command.newVolumes.map(\.name.text) == ["db-disk1-restored2", "db-disk2"])
+        #expect(restore.notes.count { $0.contains("disks/db-disk1.img") } == 1)
     }
 
     @Test("a machine with another disk or other keys than its backup gets the backup's data only with a confirmation")

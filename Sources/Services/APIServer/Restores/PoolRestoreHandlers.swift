@@ -60,6 +60,7 @@ struct PoolRestoreHandlers: Handlers {
                 remedy: "Check the address of the target. To restore a machine of this pool, use `ovm backup restore`.")
         }
         if wanted.next == nil, wanted.dryRun != true { try await deleteFailedMachines(among: objects, request) }
+        let survivors = try await SurvivingFiles.find(in: try await state(request), for: request, api)
         let (first, end) = (min(wanted.next ?? 0, objects.count), clock.now().monotonic + APILimits.adoptionTime)
         let described = pool.map { DescribedMachines($0.saved, from: $0.source).undisputed(among: backups) } ?? []
         var done: [RestoredObjectDocument] = []
@@ -74,7 +75,9 @@ struct PoolRestoreHandlers: Handlers {
             {
                 document.notes.append("Another pool has made the newer backup \(newer.shortName) of this machine.")
             }
-            do throws(APIRefusal) { try await restore(object, of: described, among: usable, &document, wanted, caller, request) } catch {
+            do throws(APIRefusal) {
+                try await restore(object, of: described, among: usable, survivors, &document, wanted, caller, request)
+            } catch {
                 // Without an outcome, the next request finds out what was restored.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
                 (document.status, document.notes) = ("failed", [error.problem.whole])
@@ -154,8 +157,8 @@ struct PoolRestoreHandlers: Handlers {
     }
 
     private func restore(
-        _ object: LostObject, of described: [SavedPool.Machine], among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
-        _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
+        _ object: LostObject, of described: [SavedPool.Machine], among backups: [RestoreSource], _ survivors: SurvivingFiles,
+        _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) {
         let isTrial = wanted.dryRun == true
         if let present = object.present(in: try await state(request)) {
@@ -172,7 +175,7 @@ struct PoolRestoreHandlers: Handlers {
                     document.notes.append(completion.note)
                 }
                 if case .machine(let source) = object {
-                    try await completeMachine(from: source, among: backups, &document, wanted, request)
+                    try await completeMachine(from: source, among: backups, survivors, &document, wanted, request)
                 }
                 if case .target(let target) = object { try await complete(target, &document, wanted, request) }
                 return
@@ -180,7 +183,7 @@ struct PoolRestoreHandlers: Handlers {
             for command in present.deletion where !isTrial { try await settle(try await writes.write(command, for: request), request) }
         }
         var chosen = object
-        let command = try await command(for: &chosen, among: backups, &document, wanted, caller, request)
+        let command = try await command(for: &chosen, among: backups, survivors, &document, wanted, caller, request)
         guard let command else {
             document.status = "left-out"
             return
@@ -194,8 +197,8 @@ struct PoolRestoreHandlers: Handlers {
 
     /// Gives an adopted machine what its repositories did not have.
     private func completeMachine(
-        from newest: RestoreSource, among backups: [RestoreSource], _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest,
-        _ request: APIRequest
+        from newest: RestoreSource, among backups: [RestoreSource], _ survivors: SurvivingFiles, _ document: inout RestoredObjectDocument,
+        _ wanted: RestorePoolRequest, _ request: APIRequest
     ) async throws(APIRefusal) {
         let pool = try await state(request)
         guard let machine = newest.namesake(in: pool), MachineRestore.mayComplete(machine, pool) else { return }
@@ -203,7 +206,7 @@ struct PoolRestoreHandlers: Handlers {
             return document.notes.append("The machine gets no lost disk and no user data, because its backup has other owners.")
         }
         let (saved, source) = try await readMachine(newest, among: backups.filter { $0.belongs(to: machine, pool) }, pool, request)
-        var restore = try MachineRestore(source, saved, repository: wanted.repository, pool, api.review)
+        var restore = try MachineRestore(source, saved, repository: wanted.repository, beside: survivors, pool, api.review)
         let commands = try restore.complete(machine)
         if !commands.isEmpty, let question = try CompletionReview(machine, saved, pool).question,
             wanted.confirm?.contains(question.confirmation) != true
@@ -267,10 +270,10 @@ struct PoolRestoreHandlers: Handlers {
 
     /// - Parameter object: a machine gets the backup that the command uses.
     private func command(
-        for object: inout LostObject, among backups: [RestoreSource], _ document: inout RestoredObjectDocument,
+        for object: inout LostObject, among backups: [RestoreSource], _ survivors: SurvivingFiles, _ document: inout RestoredObjectDocument,
         _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) -> PoolCommand? {
-        var reading = LostObjectReading(try await state(request), wanted)
+        var reading = LostObjectReading(try await state(request), wanted, beside: survivors)
         defer { document.notes += reading.notes }
         switch object {
         case .group(let group): return try reading.command(group)
@@ -295,7 +298,7 @@ struct PoolRestoreHandlers: Handlers {
             let (saved, source) = try await readMachine(newest, among: backups, reading.state, request)
             object = .machine(source)
             Self.note(source, for: newest, in: &document)
-            var restore = try MachineRestore(source, saved, repository: wanted.repository, reading.state, api.review)
+            var restore = try MachineRestore(source, saved, repository: wanted.repository, beside: survivors, reading.state, api.review)
             restore.isTrial = wanted.dryRun == true
             let command = try restore.newMachine(named: nil, group: nil, by: caller, mustBeOriginal: true)
             document.notes += restore.notes

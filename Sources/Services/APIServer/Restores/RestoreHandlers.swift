@@ -92,11 +92,12 @@ struct RestoreHandlers: Handlers {
         guard wanted.inPlace != true else { throw Self.withoutMachine(source) }
         let name = try wanted.name.map { (text) throws(APIRefusal) in try VolumeReading.name(text) }
         let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
-        let disk = try source.disk(named: name, repository: wanted.repository, group: group, state)
+        let survivors = try await SurvivingFiles.find(in: state, for: request, api)
+        let (disk, notes) = try source.disk(named: name, repository: wanted.repository, group: group, beside: survivors, state)
         let written = try await writes.write(.createVolume(disk), for: request.with(backup: source.backup))
         let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
             guard case .task(let id) = written.result, let task = state.task(id) else { throw PoolWrites.deletedSince(written.index) }
-            var document = RestoreDocument(vm: nil, backup: source.backup.id, task: id.number, notes: [])
+            var document = RestoreDocument(vm: nil, backup: source.backup.id, task: id.number, notes: notes)
             document.disk = task.subjectName
             return document
         }
@@ -120,7 +121,8 @@ struct RestoreHandlers: Handlers {
         guard source.backup.subject.kind == .machine else { throw Self.withoutMachine(source) }
         let saved = try await source.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
         let state = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state }.document
-        var restore = try MachineRestore(source, saved, repository: repository, state, api.review)
+        let survivors = try await SurvivingFiles.find(in: state, for: request, api)
+        var restore = try MachineRestore(source, saved, repository: repository, beside: survivors, state, api.review)
         let command = try command(&restore, state)
         // The pool refuses such settings from all other roles.
         if try await callers.caller(of: request).role == .administrator,
