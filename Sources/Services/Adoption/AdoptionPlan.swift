@@ -51,6 +51,8 @@ package struct AdoptionPlan: Sendable {
     }
 
     package private(set) var steps: [Step] = []
+    /// The files that a pool has left in other repositories and that are not adopted yet, by their paths on the servers.
+    package var unadopted: [String: RepositoryName] = [:]
     private let repository: Repository
     private let group: GroupReference?
     private let commands: OracleCommands
@@ -239,15 +241,33 @@ package struct AdoptionPlan: Sendable {
             var notes: [String] = []
             let command = try command(for: wish, state, notes: &notes)
             try requireWhole(command.newVolumes)
+            let others: [RepositoryName] = if case .described = wish { awaitedRepositories(of: command) } else { [] }
+            notes += others.map { "\(steps[step].document.name ?? ""): One of its disks is in \"\($0)\". Adopt that repository too." }
             if !postponed.contains(step) { steps[step].document.notes += notes }
             let source: RepositoryID? = if case .described = wish { repository.id } else { nil }
             let review = try ReturnReview(command, state, commands.review, besides: volumePaths, describedIn: source)
             guard let refusal = review.refusal(unlessAmong: confirmed) else { return command }
+            // A machine with new volumes in two repositories must begin in one of them, and that needs the confirmation.
+            if let other = others.first, command.newVolumes.isEmpty {
+                throw APIRefusal(
+                    .conflict, cause: "The machine needs all its disks.",
+                    remedy:
+                        "Now run `ovm storage adopt \(other)`, also if you have done so before. Then adopt \"\(repository.name)\" again.")
+            }
             if !postponed.insert(step).inserted { refused(step, by: refusal) }
         } catch {
             refused(step, by: error)
         }
         return nil
+    }
+
+    /// The other repositories in which a new machine has files that are not adopted yet.
+    private func awaitedRepositories(of command: PoolCommand) -> [RepositoryName] {
+        switch command {
+        case .restore(.create(let creation, _)): awaitedRepositories(of: creation)
+        case .createMachine(let machine): Set(machine.requirements.diskPaths.compactMap { unadopted[StoragePath.normalized($0)] }).sorted()
+        default: []
+        }
     }
 
     private func requireWhole(_ volumes: [VolumeDefinition]) throws(APIRefusal) {

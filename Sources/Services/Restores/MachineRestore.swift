@@ -268,10 +268,19 @@ package struct MachineRestore {
                 "\(lost) The backup has another disk there. `ovm backup attach \(source.shortName) \(machine.name)` attaches disks of it.")
             return disk.target
         }
+        let path = StoragePath.normalized(disk.hostPath ?? "")
+        if let survivor = volumes.survivors.files[path] {
+            throw APIRefusal(
+                .conflict, cause: "\(lost) \(survivor.mention) It may be newer than the backup.",
+                remedy: "Adopt it with \(survivor.adoption), or move it away if it is damaged. Then restore the pool again.")
+        }
         var known = former
         // A new repository may have the place of the lost one, and no new volume can have a path that a machine has.
-        let isPathHeld = state.repositories.contains { StoragePath.isBelow(disk.hostPath ?? "", $0.place.path(of: "")) }
-        if isPathHeld, source.has(disk.virtualDevice) {
+        let home = state.repositories.first { StoragePath.isBelow(path, $0.place.path(of: "")) }
+        if let home, !volumes.survivors.places.contains(home.place) {
+            notes.append("This server cannot read \"\(home.name)\". Look for a newer disk there: `ovm storage check \(home.name)`.")
+        }
+        if home != nil, source.has(disk.virtualDevice) {
             known.volume = volumes.survivors.substitute(for: former.volume, former.isISO ? .iso : .disk)?.text ?? former.volume
         }
         let namesake = VolumeName(known.volume).flatMap(state.volume(named:))

@@ -4,6 +4,7 @@ import Backups
 import FoundationEssentials
 import PoolModel
 import PoolStateMachine
+import PoolViews
 import Testing
 
 @testable import Adoption
@@ -170,6 +171,8 @@ struct SpecTests {
             try await apply(object.completion(in: view(new), by: Self.root, described: saved.machines)?.command, to: new)
         }
         let adopted = try await machine("db", in: new)
+        var early = try await backup(beside: survivors("disks/db-disk2.img"))
+        #expect(throws: APIRefusal.self, "a disk whose file exists is not lost") { try early.complete(adopted) }
         var restore = try await backup()
         try await apply(.lockMachine(adopted.id, isOn: false), to: new)
         for command in try restore.complete(adopted) { try await apply(command, to: new) }
@@ -190,6 +193,24 @@ struct SpecTests {
 
         #expect(command.newVolumes.map(\.name.text) == ["db-disk1-restored2", "db-disk2"])
         #expect(restore.notes.count { $0.contains("disks/db-disk1.img") } == 1)
+    }
+
+    @Test("a machine whose disks wait in another repository gets the command for that one, and no code")
+    func awaitsOtherRepository() async throws {
+        let former = await view(old)
+        let main = try former.repository(atPath: "main")
+        var writer = DescriptionWriter()
+        let texts = writer.descriptions(for: [main], in: former)[main.id] ?? [:]
+        let empty = await view(new)
+        var plan = AdoptionPlan(of: try empty.repository(atPath: "local"), for: nil, .none)
+        try plan.add(AdoptionPlan.Content(survey: RepositorySurvey(files: []), descriptions: texts), [], empty)
+        plan.unadopted = ["/OVS/disks/db-disk1.img": main.name]
+
+        plan.review(confirmed: nil, empty)
+
+        let db = try #require(plan.steps.first?.document)
+        #expect(db.status == "left-out" && db.confirmation == nil)
+        #expect(db.notes.last?.contains("`ovm storage adopt main`") == true)
     }
 
     @Test("a machine with another disk or other keys than its backup gets the backup's data only with a confirmation")

@@ -6,6 +6,7 @@ import PoolModel
 import PoolRequests
 import PoolStateMachine
 import PoolViews
+import Restores
 
 /// Takes over the content of a repository. The server that sees the repository reads it. The files stay where they are.
 struct AdoptionHandlers: Handlers {
@@ -48,6 +49,10 @@ struct AdoptionHandlers: Handlers {
             content = wanted.file == nil ? try await self.content(of: repository, survey, server, state) : .init(survey: survey)
         } catch { throw APIRefusal(error) }
         if let file = wanted.file { plan.add(file, content.survey, state) } else { try plan.add(content, mappings, state) }
+        if !content.descriptions.isEmpty {
+            let survivors = await SurvivingFiles(in: state.repositories.filter { $0.id != repository.id }, api.volumes, state)
+            plan.unadopted = survivors.files.compactMapValues { $0.hasNote ? $0.repository : nil }
+        }
         if wanted.dryRun == true {
             plan.review(confirmed: wanted.confirm, state)
         } else {
