@@ -125,7 +125,7 @@ package struct AdoptionPlan: Sendable {
             // The pool may have lost a disk of a machine that it has, for example because its file was missing for a while.
             if machine.isPresent { for disk in machine.disks where !disk.isPresent { add(disk, .disk, .disk) } }
         }
-        let new = Set(steps[..<described].map { [$0.document.kind, $0.document.name] })
+        let new = Set(steps[..<described].filter { $0.wish != nil }.map { [$0.document.kind, $0.document.name] })
         steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
         explain(found.problems)
         for file in survey.unusable where OracleRepository.contains(file.path) {

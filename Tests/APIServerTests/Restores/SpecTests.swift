@@ -213,6 +213,25 @@ struct SpecTests {
         #expect(db.notes.last?.contains("`ovm storage adopt main`") == true)
     }
 
+    @Test("an adoption names a file whose path a failed disk has")
+    func namesBlockedFile() async throws {
+        _ = try await new.scene.send("POST", "/v1/volumes", #"{"name": "data", "sizeMiB": 8, "repository": "main"}"#)
+        let pool = await new.scene.gateway.state
+        let (task, job) = try #require(pool.storageJobs.first)
+        let server = try #require(job.server.flatMap { pool.servers[$0] })
+        await new.scene.gateway.apply(
+            .storageReported(task, server: server.id, session: server.session, attempt: job.attempt, .failed(cause: .backupTargetDamaged)),
+            .server(server.id))
+        let state = await view(new)
+        var file = StoredFile(file: "disks/data.img", bytes: 8 << 20, allocatedBytes: 0, changed: .zero)
+        file.label = await view(old).volumes.first?.label
+        var plan = AdoptionPlan(of: try state.repository(atPath: "main"), for: nil, .none)
+
+        try plan.add(AdoptionPlan.Content(survey: RepositorySurvey(files: [file])), [], state)
+
+        #expect(plan.steps.map { [$0.document.source, $0.document.status] } == [["disks/data.img", "left-out"]])
+    }
+
     @Test("a machine with another disk or other keys than its backup gets the backup's data only with a confirmation")
     func doubtsPlantedMachine() async throws {
         let state = await view(old)
