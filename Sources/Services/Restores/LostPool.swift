@@ -53,7 +53,9 @@ package enum LostObject: Sendable {
         func object(_ machine: RestoreSource) -> LostObject {
             machine.isMade(by: time) ? .machine(machine) : absent(machine, "This machine has only backups after the chosen time.")
         }
-        guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map(object) }
+        let foreign = backups.filter { $0.pool != own || $0.pool == pool?.source.backup.subject.identifier }
+        let disks = looseDisks(named: pool?.saved.looseDisks ?? [], foreign, asOf: time)
+        guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map(object) + disks }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
         objects += (saved.networks ?? []).map(LostObject.network)
         objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
@@ -71,18 +73,26 @@ package enum LostObject: Sendable {
         }
         let stored = Set(machines.filter(isWanted).map(\.backup.subject.identifier.description))
         objects += saved.machines.filter { !stored.contains($0.uuid) }.map(LostObject.unsaved)
-        let disks = Dictionary(
-            grouping: backups.filter { $0.backup.subject.kind == .disk && $0.isMade(by: time) }, by: \.backup.subject.name)
-        objects += (saved.looseDisks ?? []).map { name in
-            let reason = disks[name]?.max { $0.backup.time < $1.backup.time }.map {
-                "A disk with this name has a backup of its own. To get it back, run `ovm backup restore \($0.shortName)`."
-            }
-            return .absent(kind: "disk", name: name, reason: reason ?? "The target has no backup of a disk with this name.")
-        }
+        objects += disks
         let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
         objects += saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) }
         objects += (saved.targets ?? []).map(LostObject.target) + saved.plans.map(LostObject.plan)
         return objects + LostSettings.all(of: saved.settings ?? SavedSettings()).map(LostObject.settings)
+    }
+
+    /// Names the newest backup of each disk without a machine. The description may lack the disk, or have another name for it.
+    private static func looseDisks(named described: [String], _ backups: [RestoreSource], asOf time: PoolTime?) -> [LostObject] {
+        func rank(_ one: RestoreSource) -> (Int, Int64) { (one.isMade(by: time) ? 1 : 0, one.backup.sequence) }
+        let newest = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .disk }, by: \.backup.subject.identifier)
+            .values.compactMap { $0.max { rank($0) < rank($1) } }
+            .sorted { ($0.backup.subject.name, $0.backup.id) < ($1.backup.subject.name, $1.backup.id) }
+        let saved = newest.map { disk -> LostObject in
+            let cause = disk.isMade(by: time) ? "a backup of its own" : "only backups after the chosen time"
+            let reason = "This disk has \(cause). To get it back, run `ovm backup restore \(disk.shortName)`."
+            return .absent(kind: "disk", name: disk.backup.subject.name, reason: reason)
+        }
+        let unsaved = Set(described).subtracting(newest.map(\.backup.subject.name)).sorted()
+        return saved + unsaved.map { .absent(kind: "disk", name: $0, reason: "The target has no backup of a disk with this name.") }
     }
 
     /// The backup that has the object's data. Nil for an object without data.

@@ -207,6 +207,23 @@ struct HostileBackupTests {
         #expect(isRestored == isSameMachine && isAssigned == isSameMachine)
     }
 
+    @Test("the newest backup of each disk is named, although no description has the disk", arguments: [false, true])
+    func namesLooseDisks(hasDescription: Bool) async throws {
+        let lost = UniqueIdentifier(high: 1, low: 1)
+        let target = try #require(BackupName("vault"))
+        func backup(_ number: Int64, _ name: String, _ uuid: UniqueIdentifier) -> RestoreSource {
+            let subject = BackupSubject(kind: uuid == lost ? .pool : .disk, identifier: uuid, name: name, labels: ["pool": "\(lost)"])
+            let stored = StoredBackup(id: "\(number)", subject: subject, time: PoolTime(milliseconds: number), sequence: number, disks: [])
+            return RestoreSource(ListedBackup(stored, at: target))
+        }
+        let backups = [backup(1, "first", web.uuid), backup(2, "renamed", web.uuid), backup(4, "late", StorageScene.main)]
+        let description = (saved: SavedPool(await pool.scene.gateway.state), source: backup(3, "pool", lost))
+
+        let objects = LostObject.all(of: hasDescription ? description : nil, backups, into: nil)
+
+        #expect(objects.compactMap { if case .absent("disk", let name, _) = $0 { name } else { nil } } == ["late", "renamed"])
+    }
+
     @Test("only damage leads to an older backup, and only to one of the same machine")
     func skipsDamagedBackups() async throws {
         let target = try #require(BackupName("vault"))
