@@ -38,14 +38,15 @@ package enum LostObject: Sendable {
         let listed = Set(pool?.saved.machines.map(\.uuid) ?? [])
         let described = pool.map { DescribedMachines($0.saved, from: $0.source) }
         func isWanted(_ one: RestoreSource) -> Bool { described.map { $0.has(one) || $0.isLater(one) } ?? true }
-        // Another pool may have run copies of the machines, as in a drill. Of two machines with one name, the later one keeps it.
+        // Another pool may have run copies of the machines, as in a drill.
         func rank(_ one: RestoreSource) -> (Int, Int, Int, Int64) {
             let isOfPool = one.pool == pool?.source.backup.subject.identifier
             return (one.isMade(by: time) ? 1 : 0, isWanted(one) ? 1 : 0, isOfPool ? 1 : 0, one.backup.sequence)
         }
+        // The newest backup goes first. So it fills a shared disk, and the later of two machines with one name keeps it.
         let machines = Dictionary(grouping: backups.filter { $0.backup.subject.kind == .machine }, by: \.backup.subject.identifier)
             .values.compactMap { $0.max { rank($0) < rank($1) } }
-            .sorted { ($0.backup.subject.name, $1.backup.time, $0.backup.id) < ($1.backup.subject.name, $0.backup.time, $1.backup.id) }
+            .sorted { ($1.backup.time, $0.backup.subject.name, $0.backup.id) < ($0.backup.time, $1.backup.subject.name, $1.backup.id) }
         func absent(_ machine: RestoreSource, _ cause: String) -> LostObject {
             let reason = "\(cause) To get it back, run `ovm backup restore \(machine.shortName)`."
             return .absent(kind: "vm", name: machine.backup.subject.name, reason: reason)

@@ -180,9 +180,10 @@ struct HostileBackupTests {
             }
         }
 
-        #expect(outcome(asOf: 3) == ["early", "late", "1"])
-        #expect(outcome(asOf: 4) == ["early", "late", "4"])
-        #expect(outcome(asOf: 6) == ["early", "6", "5"])
+        // The newest backup goes first, because the first machine fills a shared disk.
+        #expect(outcome(asOf: 3) == ["late", "early", "1"])
+        #expect(outcome(asOf: 4) == ["late", "4", "early"])
+        #expect(outcome(asOf: 6) == ["6", "5", "early"])
     }
 
     @Test("the UUID of a deleted machine neither brings it back nor gives it to a user", arguments: [false, true])
