@@ -85,6 +85,7 @@ struct FolderTargetTests {
         #expect(await fault { try await scene.expectRestore(backup) } == .damaged)
         #expect(try await scene.store.check(scene.target, part: (1, 1))?.packs == [String(pack.suffix(64))])
         try scene.shell("rm \(pack)")
+        #expect(try await scene.store.check(scene.target, part: nil)?.packs == [String(pack.suffix(64))])
         #expect(await fault { try await scene.expectRestore(backup) } == .damaged)
     }
 

@@ -280,6 +280,30 @@ import Testing
         #expect(ledger["1"]?.isDamaged == true && ledger["2"]?.verifiedAt != nil)
     }
 
+    @Test(
+        "each job that meets damage or a wrong key puts all backups in doubt, and a failed check holds up no backup",
+        arguments: [Message.backupTargetDamaged, .backupTargetWrongKey], [nil, .expire, .check(readsAll: false)] as [BackupWork?])
+    func suspectsTarget(cause: Message, work: BackupWork?) throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        pool.end(try pool.backUp(machine))
+        if let work {
+            pool.scene.apply(.backup(.begin(work, target: pool.name)), by: .master(PoolScene.one))
+        } else {
+            _ = try pool.backUp(machine)
+        }
+
+        for job in pool.table.jobs { pool.end(job.id, .failed(cause: cause)) }
+        pool.beginDue()
+
+        let due: [BackupWork] = work == .check(readsAll: false) ? [] : [.check(readsAll: true)]
+        #expect(try pool.lastGood(of: machine) == nil)
+        #expect(pool.table.jobs.map(\.work) == due)
+        for job in pool.table.jobs { pool.end(job.id, .failed(cause: cause)) }
+        let next = try pool.backUp(machine)
+        #expect(pool.table.job(next)?.server != nil)
+    }
+
     @Test("a former owner begins no more jobs")
     func yieldsTarget() throws {
         var pool = try Pool()

@@ -80,12 +80,12 @@ struct BackupRun {
         return try completed(receipt)
     }
 
-    /// Nil if all pieces must be read. A damaged parent must not prevent new backups.
+    /// Nil if all pieces must be read. Damage is an error, because restic would not store the lost data again before a repair.
     private func parent(_ newest: StoredBackup?) throws(BackupError) -> Parent? {
         guard let newest, !content.readsAll, !content.disks.isEmpty else { return nil }
         let old: Manifest
         do { old = try restic.manifest(of: newest.id) } catch {
-            guard [.damaged, .notFound, .other].contains(error.kind) else { throw error }
+            guard [.notFound, .other].contains(error.kind) else { throw error }
             return nil
         }
         var unchanged: [String: [Bool]] = [:]

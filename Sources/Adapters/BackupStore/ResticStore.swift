@@ -87,7 +87,7 @@ package final class ResticStore: BackupStorePort {
         try await run(on: target) { (restic) throws(BackupError) in try restic.prune() }
     }
 
-    package func check(_ target: BackupAccess, part: (number: Int, count: Int)) async throws(BackupError) -> TargetDamage? {
+    package func check(_ target: BackupAccess, part: (number: Int, count: Int)?) async throws(BackupError) -> TargetDamage? {
         try await run(on: target) { (restic) throws(BackupError) in try TargetRepair(restic).check(part: part) }
     }
 

@@ -11,12 +11,13 @@ struct TargetRepair {
 
     init(_ restic: Restic) { self.restic = restic.withEmptyCache }
 
-    func check(part: (number: Int, count: Int)) throws(BackupError) -> TargetDamage? {
+    func check(part: (number: Int, count: Int)?) throws(BackupError) -> TargetDamage? {
         var packs: Set<String> = []
         var hasIndex = false
         var isCutShort = false
         var lines = LineSplitter()
-        var program = restic.program(["check", "--no-lock", "--read-data-subset", "\(part.number)/\(part.count)"])
+        let subset: [String] = part.map { ["--read-data-subset", "\($0.number)/\($0.count)"] } ?? []
+        var program = restic.program(["check", "--no-lock"] + subset)
         program.judge = { line in
             if packs.count < Self.mostPacks, let pack = Self.pack(in: line) { packs.insert(pack) }
             // restic would try for minutes to read each pack that it has just called short or missing.

@@ -153,13 +153,23 @@ extension BackupTarget {
         return isSuspect ? .backupTargetDamaged : nil
     }
 
+    /// Whether a failure with this cause puts all backups of a target in doubt.
+    package static func isSuspect(after cause: Message) -> Bool {
+        cause.code == Message.backupTargetDamaged.code || cause.code == Message.backupTargetWrongKey.code
+    }
+
+    /// Puts all backups in doubt, until a check has read all data.
+    package mutating func suspect() {
+        isSuspect = true
+        isCheckDue = writeObstacle == nil
+        ledger.dropVerifications()
+    }
+
     package mutating func take(_ report: TargetReport, at time: PoolTime, _ index: LogIndex) {
         let isOwner = writeObstacle == nil
         // Backups share their data, so new damage to one may have hit all.
         if !isSuspect, report.isSuspect || report.damaged.contains(where: { ledger.records[$0]?.isDamaged != true }) {
-            isSuspect = true
-            isCheckDue = isOwner
-            ledger.dropVerifications()
+            suspect()
         }
         ledger.take(report, isOwner: isOwner, at: index)
         guard let extent = report.checked, extent == .all || !isSuspect else { return }

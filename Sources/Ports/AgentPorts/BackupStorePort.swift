@@ -67,8 +67,8 @@ package protocol BackupStorePort: Sendable {
 
     /// Checks the structure of the repository, and reads a part of its data. Returns nil if it finds no fault.
     ///
-    /// - Parameter part: part `number` of `count` equal parts, from 1.
-    func check(_ target: BackupAccess, part: (number: Int, count: Int)) async throws(BackupError) -> TargetDamage?
+    /// - Parameter part: part `number` of `count` equal parts, from 1. Nil checks only the structure.
+    func check(_ target: BackupAccess, part: (number: Int, count: Int)?) async throws(BackupError) -> TargetDamage?
 
     /// Keeps all data that can be read, and lets later backups store the rest again. *Exclusive.*
     func repair(_ damage: TargetDamage, in target: BackupAccess) async throws(BackupError)

@@ -66,7 +66,12 @@ actor BackupCatalog {
         entry.at = clock.now().monotonic
         entries[target.name] = entry
         asked.remove(target.name)
-        let differences = target.ledger.differences(from: entry.backups.map(\.stored.id), adopts: false)
-        return entry.failure == nil && differences != TargetReport() ? differences : nil
+        var report = TargetReport()
+        if let failure = entry.failure {
+            report.isSuspect = !target.isSuspect && BackupTarget.isSuspect(after: failure)
+        } else {
+            report = target.ledger.differences(from: entry.backups.map(\.stored.id), adopts: false)
+        }
+        return report == TargetReport() ? nil : report
     }
 }

@@ -53,7 +53,9 @@ struct BackupWorker: Sendable {
             if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
             // A damaged backup must not take the place of a sound one.
             let sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
-            return try await forget(try operation.expired(among: sound, at: clock.now().wall))
+            let expired = try operation.expired(among: sound, at: clock.now().wall)
+            if !expired.isEmpty { try await keeper.checkStructure(of: target) }
+            return try await forget(expired)
         case .forget(let backups): return try await forget(backups)
         case .check(let readsAll): return try await keeper.check(readsAll: readsAll, progress: progress)
         }
@@ -186,7 +188,10 @@ struct BackupWorker: Sendable {
     }
 
     private func needsHealing(_ subject: UniqueIdentifier, _ listed: [StoredBackup]) -> Bool {
-        listed.last { $0.subject.identifier == subject }.flatMap { operation.target.doubt(about: $0.id) } != nil
+        // A check does not find each fault of a manifest. Such a parent must not fail the next backup too.
+        let last = state.backups.result(of: operation.work.machine, at: operation.target.name)
+        if last?.failure.code == Message.backupTargetDamaged.code { return true }
+        return listed.last { $0.subject.identifier == subject }.flatMap { operation.target.doubt(about: $0.id) } != nil
     }
 
     /// Ends the capture if the backup fails.
@@ -202,7 +207,7 @@ struct BackupWorker: Sendable {
 
     private func send(_ given: BackupContent, after listed: [StoredBackup]) async throws(BackupError) -> BackupReceipt {
         var content = given
-        content.readsAll = needsHealing(content.subject.identifier, listed)
+        content.readsAll = content.subject.kind == .disk || needsHealing(content.subject.identifier, listed)
         return try await keeper.unlocking { () throws(BackupError) in try await store.backUp(content, to: access, progress: progress) }
     }
 

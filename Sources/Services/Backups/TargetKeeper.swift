@@ -74,6 +74,14 @@ struct TargetKeeper: Sendable {
         }
     }
 
+    /// Throws if the target lacks data, unless only the backups with known damage need it. It reads no piece of a disk.
+    func checkStructure(of target: BackupTarget) async throws {
+        guard let damage = try await store.check(access, part: nil) else { return }
+        guard damage.isRestSound, try await store.incompleteBackups(in: access).allSatisfy({ target.ledger[$0]?.isDamaged == true }) else {
+            throw BackupError(.damaged)
+        }
+    }
+
     /// The object locks come first, because they end with time. Only a target without any harm is pruned.
     func check(readsAll: Bool, progress: @Sendable (Int) -> Void) async throws -> BackupFindings {
         var findings = BackupFindings()

@@ -3,7 +3,7 @@ import contextlib, itertools, mmap, os, shutil, signal, threading, time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from data_truth import ALERT, BIN, CHANGE, FREE, GOOD, HEALED, MOMENT, OWNER, PLAN, READABLE, Auditor
+from data_truth import ALERT, BIN, CHANGE, FREE, GOOD, HEALED, KEPT, MOMENT, OWNER, PLAN, READABLE, Auditor
 from data_world import MIB, Moment, Pool, Refused
 from servers import Failure, wait
 
@@ -361,6 +361,43 @@ def deleted_snapshots(turn):
     site.target = rescued
     turn.check_target()
     turn.check(READABLE, good & turn.auditor.lasting <= turn.pool.good_backups(), "The pool does not accept all rescued backups.")
+
+
+def back_up_changes(turn, name):
+    """Returns the id of a backup with new data, and its packs. The largest pack comes last."""
+    before = turn.site.target_files("data").keys()
+    turn.site.write(name)
+    identifier = turn.back_up(name)
+    return identifier, sorted(turn.site.target_files("data").keys() - before, key=lambda pack: pack.stat().st_size)
+
+
+def lose_pack_before_plan(turn, is_of_parent):
+    """No check comes between the loss and the plan. So the backup or the retention must notice it."""
+    name = turn.site.any_machine()
+    turn.accept_loss()
+    sound = {each for each in turn.run_plan() | turn.run_plan() if turn.auditor.saved[each][0] == name}
+    _, packs = back_up_changes(turn, name)
+    if not is_of_parent:
+        turn.back_up(name)
+    packs[-1].unlink()
+    turn.pool.accepts("backup plan run nightly")
+    turn.pool.await_target()
+    turn.auditor.audit()
+    turn.auditor.require(KEPT, sound)
+    turn.auditor.require(HEALED, {turn.back_up(name)})
+    turn.accept_loss()
+    # This run replaces the next try of the failed backup.
+    turn.run_plan()
+
+
+@step
+def damaged_parent(turn):
+    lose_pack_before_plan(turn, is_of_parent=True)
+
+
+@step
+def damaged_ancestor(turn):
+    lose_pack_before_plan(turn, is_of_parent=False)
 
 
 def second_pool(turn, option):

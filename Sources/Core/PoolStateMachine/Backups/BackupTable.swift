@@ -283,6 +283,7 @@ package struct BackupTable: Hashable, Sendable {
         let good: BackupFindings? = if case .done(let findings) = result { findings.backup ?? BackupFindings() } else { nil }
         let failure: Message = if case .failed(let cause) = result { cause.bounded } else { .empty }
         if failure.code == Message.backupTargetTakenOver.code, !target.definition.isReadOnly { target.isTakenOver = true }
+        if BackupTarget.isSuspect(after: failure), !target.isSuspect { target.suspect() }
         // The target itself shows these faults, for as long as they last.
         let shown: [Message] = [.backupsAreLost, .backupsAreDamaged, .backupTargetTakenOver, .backupTargetReadOnly]
         let lasting: Message = shown.contains { $0.code == failure.code } ? .empty : failure
@@ -290,7 +291,6 @@ package struct BackupTable: Hashable, Sendable {
         case .backUp, .saveDisk, .savePool:
             if good != nil, job.work.run != nil { target.isExpiryDue = true }
             if let good { target.ledger.add(BackupKey(of: good.backup), at: context.index) }
-            if failure.code == Message.backupTargetDamaged.code, !target.isSuspect { target.isCheckDue = true }
             guard hasSubject, job.work.disk == nil else { break }
             let formerDue = self.result(of: job.work.machine, at: job.target)?.due.count ?? 0
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
@@ -300,7 +300,7 @@ package struct BackupTable: Hashable, Sendable {
         case .expire:
             target.isExpiryDue = false
             target.expiredAt = time
-            target.expiryFailure = lasting
+            target.expiryFailure = BackupTarget.isSuspect(after: failure) ? .empty : lasting
             if good != nil { target.rejected = [] }
         case .forget(let backups):
             guard good != nil else { break }
