@@ -41,5 +41,13 @@ import Testing
 
         #expect(try operation.expired(among: stored, at: day) == ["old", "rejected"])
         #expect(throws: Refused.self) { try operation.expired(among: stored, at: .zero) }
+
+        let files: [[String]] = [["lost", "deleted"], ["lost", "sound"], ["sound"], ["sound"]]
+        let ofPool = files.enumerated().map { position, names in
+            StoredBackup(
+                id: String(position), subject: BackupSubject(kind: .pool, identifier: uuid, name: "p", labels: own), time: day,
+                sequence: Int64(position), disks: names.map { StoredBackup.Disk(name: $0, bytes: 1) })
+        }
+        #expect(try operation.expired(among: ofPool, at: day, keeping: ["lost", "sound"]) == ["0", "2"])
     }
 }

@@ -18,9 +18,11 @@ extension BackupOperation {
     ///
     /// Manual backups never expire. Nor do those of other pools, and those of a plan that was removed or no longer has this target.
     ///
-    /// - Parameter now: this server's clock.
+    /// - Parameters:
+    ///   - now: this server's clock.
+    ///   - images: the files that the pool still lists. Its backups lack those that are lost, so the newest one with each file stays.
     /// - Throws: a refusal if a backup comes from the future. One of two clocks was wrong then, and so may be the days of the backups.
-    package func expired(among stored: [StoredBackup], at now: PoolTime) throws(Refused) -> [String] {
+    package func expired(among stored: [StoredBackup], at now: PoolTime, keeping images: Set<String> = []) throws(Refused) -> [String] {
         let rejected = Set(target.rejected)
         let own = stored.filter { !rejected.contains($0.id) }.map { ListedBackup($0, at: target.name) }.filter { backup in
             guard backup.pool == pool.pool, let plan = backup.run?.plan else { return false }
@@ -33,7 +35,11 @@ extension BackupOperation {
         for series in Dictionary(grouping: own, by: { $0.lineage + [$0.run?.plan.text ?? ""] }).values {
             let ordered = series.sorted { ($1.stored.sequence, $1.stored.id) < ($0.stored.sequence, $0.stored.id) }
             let positions = series[0].run.flatMap { retention[$0.plan] }?.expired(among: ordered.compactMap(\.run?.slot))
-            expired += (positions ?? []).map { ordered[$0].stored.id }
+            var holders: [String: Int] = [:]
+            for (position, backup) in ordered.enumerated().reversed() {
+                for disk in backup.stored.disks where images.contains(disk.name) { holders[disk.name] = position }
+            }
+            expired += Set(positions ?? []).subtracting(holders.values).map { ordered[$0].stored.id }
         }
         return expired.sorted()
     }

@@ -53,7 +53,8 @@ struct BackupWorker: Sendable {
             if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
             // A damaged backup must not take the place of a sound one.
             let sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
-            let expired = try operation.expired(among: sound, at: clock.now().wall)
+            let images = Set(state.volumes.values.map { SavedPool.image(of: $0) })
+            let expired = try operation.expired(among: sound, at: clock.now().wall, keeping: images)
             if !expired.isEmpty { try await keeper.checkStructure(of: target) }
             return try await forget(expired)
         case .forget(let backups): return try await forget(backups)

@@ -237,5 +237,6 @@ package struct SavedPool: Codable, Hashable, Sendable {
             })
     }
 
-    package static func image(of volume: Volume) -> String { "\(volume.id)-\(volume.name.text.prefix(70))" }
+    /// The name is the same in all backups of a pool, also after the volume was renamed.
+    package static func image(of volume: Volume) -> String { "volume-\(volume.id)" }
 }

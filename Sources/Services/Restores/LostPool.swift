@@ -59,7 +59,8 @@ package enum LostObject: Sendable {
         guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map(object) + disks }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
         objects += (saved.networks ?? []).map(LostObject.network)
-        objects += saved.isoFiles.map { .iso($0, source) } + saved.templates.map { .template($0, source) }
+        objects += saved.isoFiles.map { LostObject.iso($0, source.holder(of: [$0.image], among: backups)) }
+        objects += saved.templates.map { LostObject.template($0, source.holder(of: $0.disks.map(\.image), among: backups)) }
         for machine in machines {
             let (subject, isOfPool) = (machine.backup.subject, machine.pool == source.backup.subject.identifier)
             if isWanted(machine) {

@@ -32,6 +32,12 @@ package struct RestoreSource: Sendable {
             && backup.sequence < other.backup.sequence && listed.lineage == other.listed.lineage
     }
 
+    /// This backup of a pool, unless it lacks one of the files and an older one has them all. Such files never change.
+    func holder(of images: [String], among backups: [RestoreSource]) -> RestoreSource {
+        if images.allSatisfy(has) { return self }
+        return backups.filter { $0.precedes(self) && images.allSatisfy($0.has) }.max { $0.backup.sequence < $1.backup.sequence } ?? self
+    }
+
     // MARK: Machines and owners
 
     /// The machine with the backup's UUID. A user can choose a UUID, so it may be somebody else's.

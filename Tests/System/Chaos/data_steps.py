@@ -400,6 +400,36 @@ def damaged_ancestor(turn):
     lose_pack_before_plan(turn, is_of_parent=False)
 
 
+@step
+def lost_template_and_iso(turn):
+    """The later backups of the pool lack these files, and outnumber the retention."""
+    site = turn.site
+    name = site.new_name("base")
+    turn.accept_loss()
+    before = turn.pool.volumes()
+    (site.folder / f"{name}.iso").write_bytes(turn.chance.randbytes(65_536))
+    turn.pool.ovm(f"iso upload {site.folder}/{name}.iso --format raw")
+    turn.pool.ovm(f"template create db --name {name}")
+    files = {path: path.read_bytes() for path in turn.pool.volumes() if path not in before}
+    turn.run_plan()
+    for path in files:
+        path.rename(site.folder / path.name)
+    for _ in range(2):
+        turn.pool.accepts("backup plan run nightly")
+        turn.pool.await_target()
+    with contextlib.closing(Pool(site, "drill")) as other:
+        other.add_repository(other.folder / "main")
+        other.add_target(site.target, "--read-only")
+        other.accepts(f"pool restore --from vault --backup {turn.pool.backups('pool')[-1]['id']}")
+        found = {path.name: path.read_bytes() for path in other.volumes() if path.exists()}
+    for path, content in files.items():
+        turn.check(KEPT, found.get(path.name) == content, f"The restored pool lacks {path.name}.")
+        (site.folder / path.name).rename(path)
+    turn.pool.ovm(f"iso rm {name}")
+    turn.pool.ovm(f"template rm {name}")
+    turn.run_plan()
+
+
 def second_pool(turn, option):
     """Another pool makes a backup, and the first pool checks the target in the middle of it."""
     site = turn.site
