@@ -304,6 +304,29 @@ import Testing
         #expect(pool.table.job(next)?.server != nil)
     }
 
+    @Test("a pool misses the backups that it had as the owner, and not those that it has only read", arguments: [true, false])
+    func remembersLoss(isTakenOver: Bool) throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        pool.end(try pool.backUp(machine))
+        let owned = try pool.table.target(pool.name).definition
+        if isTakenOver {
+            pool.end(try pool.backUp(machine), .failed(cause: .backupTargetTakenOver(name: pool.name)))
+        } else {
+            var read = owned
+            read.isReadOnly = true
+            pool.scene.apply(.backup(.putTarget(read, isNew: false)))
+        }
+
+        pool.report { $0.found = [BackupKey(7), BackupKey(8)] }
+        pool.report { $0.missing = [BackupKey(1), BackupKey(7)] }
+        pool.scene.apply(.backup(.putTarget(owned, isNew: false)))
+        pool.report { $0.missing = [BackupKey(8)] }
+
+        let lost = try pool.table.target(pool.name).ledger.records.mapValues(\.isLost)
+        #expect(lost == [BackupKey(1): true, BackupKey(8): true])
+    }
+
     @Test("a former owner begins no more jobs")
     func yieldsTarget() throws {
         var pool = try Pool()

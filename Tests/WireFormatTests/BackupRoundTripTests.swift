@@ -51,7 +51,11 @@ struct BackupRoundTripTests {
         facts.damaged = [BackupKey(2)]
         facts.released = [BackupKey(3)]
         facts.checked = .all
+        var foreign = BackupTargetDefinition(
+            name: try #require(BackupName("other")), access: access, identity: String(repeating: "b", count: 64))
+        foreign.isReadOnly = true
         let commands: [BackupCommand] = [
+            .putTarget(foreign, isNew: true), .report(facts, target: foreign.name),
             .putTarget(BackupTargetDefinition(name: name, access: access, identity: id, lockDays: 3), isNew: true),
             .putPlan(plan, isNew: true), .runPlan(name, minute: 7), .putPlan(tagged, isNew: false),
             .backUp(.numbered(machine), target: name, freezes: true), .begin(.check(readsAll: true), target: name),

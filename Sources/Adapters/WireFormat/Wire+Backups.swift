@@ -372,6 +372,7 @@ extension WireBackupRecord {
         isDamaged = record.isDamaged
         isLost = record.isLost
         isReleased = record.isReleased
+        isForeign = record.isForeign
     }
 
     fileprivate var model: BackupLedger.Record {
@@ -381,6 +382,7 @@ extension WireBackupRecord {
         record.isDamaged = isDamaged
         record.isLost = isLost
         record.isReleased = isReleased
+        record.isForeign = isForeign
         return record
     }
 }

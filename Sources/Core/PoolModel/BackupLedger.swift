@@ -43,6 +43,8 @@ package struct BackupLedger: Hashable, Sendable {
         package var isLost = false
         /// Whether the pool has decided to delete the backup. Its absence is then no loss.
         package var isReleased = false
+        /// Whether the pool has never owned the target while it knew the backup. The owner may delete it, so its absence is no loss.
+        package var isForeign = false
 
         package init(addedAt: LogIndex) { self.addedAt = addedAt }
     }
@@ -82,13 +84,21 @@ package struct BackupLedger: Hashable, Sendable {
     /// - Parameter isOwner: false if another pool may delete backups.
     package mutating func take(_ report: TargetReport, isOwner: Bool, at index: LogIndex) {
         for key in report.found + (isOwner ? [] : report.damaged) where records[key] != nil || records.count < Self.limit {
+            let isForeign = records[key]?.isForeign ?? !isOwner
             add(key, at: index)
+            records[key]?.isForeign = isForeign
         }
         for key in report.released { records[key]?.isReleased = true }
         for key in report.damaged { records[key]?.noteDamage() }
         for key in report.missing {
-            if isOwner, records[key]?.isReleased == false { records[key]?.isLost = true } else { records[key] = nil }
+            guard let record = records[key] else { continue }
+            if record.isReleased || record.isForeign { records[key] = nil } else { records[key]?.isLost = true }
         }
+    }
+
+    /// From now on, only this pool may delete the known backups.
+    package mutating func takeOver() {
+        for key in Array(records.keys) { records[key]?.isForeign = false }
     }
 
     /// Records a check that all other backups have passed. Four quarters in a row are all data.

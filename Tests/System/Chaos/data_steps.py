@@ -430,6 +430,35 @@ def lost_template_and_iso(turn):
     turn.run_plan()
 
 
+def hide_loss(turn, give_up_target):
+    """A backup vanishes, and the pool is not the owner when it could first notice that."""
+    turn.accept_loss()
+    lost, packs = back_up_changes(turn, turn.site.any_machine())
+    snapshot = turn.site.target / "snapshots" / lost
+    away = snapshot.rename(turn.site.folder / lost)
+    give_up_target()
+    turn.pool.ovm("backup target set vault --take-over")
+    turn.check_target()
+    turn.check(ALERT, turn.pool.has_alert("vault"), "The loss of a backup has no alert after a take-over.")
+    turn.check(READABLE, packs[-1].exists(), "The pool has pruned the data of the lost backup.")
+    away.rename(snapshot)
+    turn.check_target()
+
+
+@step
+def loss_while_read_only(turn):
+    hide_loss(turn, lambda: turn.pool.ovm("backup target set vault --read-only"))
+
+
+@step
+def forged_owner(turn):
+    def forge():
+        (turn.site.target / "ovm-owner").write_text("12345678-1234-4234-8234-123456789abc\n")
+        turn.check_target()
+
+    hide_loss(turn, forge)
+
+
 def second_pool(turn, option):
     """Another pool makes a backup, and the first pool checks the target in the middle of it."""
     site = turn.site

@@ -6518,6 +6518,8 @@ nonisolated struct WireBackupRecord: Sendable {
 
   var isReleased: Bool = false
 
+  var isForeign: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -22783,7 +22785,7 @@ nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}added_at\0\u{3}verified_at\0\u{1}quarters\0\u{3}is_damaged\0\u{3}is_lost\0\u{3}is_released\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}added_at\0\u{3}verified_at\0\u{1}quarters\0\u{3}is_damaged\0\u{3}is_lost\0\u{3}is_released\0\u{3}is_foreign\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22798,6 +22800,7 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isDamaged) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isLost) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isReleased) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isForeign) }()
       default: break
       }
     }
@@ -22829,6 +22832,9 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isReleased != false {
       try visitor.visitSingularBoolField(value: self.isReleased, fieldNumber: 7)
     }
+    if self.isForeign != false {
+      try visitor.visitSingularBoolField(value: self.isForeign, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -22840,6 +22846,7 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.isDamaged != rhs.isDamaged {return false}
     if lhs.isLost != rhs.isLost {return false}
     if lhs.isReleased != rhs.isReleased {return false}
+    if lhs.isForeign != rhs.isForeign {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

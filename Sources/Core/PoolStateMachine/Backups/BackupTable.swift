@@ -96,6 +96,7 @@ package struct BackupTable: Hashable, Sendable {
         for position in jobs.indices where isMoved || definition.isReadOnly {
             if jobs[position].target == name, jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
         }
+        if !definition.isReadOnly { target.ledger.takeOver() }
         target.isTakenOver = false
         target.definition = definition
         target.home = context.receiver

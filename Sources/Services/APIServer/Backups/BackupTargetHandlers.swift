@@ -176,7 +176,7 @@ struct BackupTargetHandlers: Handlers {
         let ledger = former?.ledger ?? BackupLedger()
         let hadNoJobs = former == nil || former?.writeObstacle != nil
         let differences = ledger.differences(from: listed, adopts: hadNoJobs)
-        // The deletions of the former owner are no loss.
+        // The deletions of the former owner are no loss, unless this pool had those backups as the owner.
         if former?.writeObstacle != nil { await record(differences, about: target.name) }
         return differences
     }
