@@ -21,6 +21,7 @@ struct RestoreRoundTripTests {
         let (name, machine) = (try #require(VirtualMachineName("web")), MachineReference.numbered(VirtualMachineID(7)))
         var source = BackupSource(target: try #require(BackupName("vault")), backup: "3f2a9c1e", disk: "xvda", bytes: 1 << 40)
         source.space = Mebibytes(12)
+        source.isTest = true
         let disk = VolumeDefinition(
             name: try #require(VolumeName("a")), kind: .disk, repository: .numbered(RepositoryID(3)), origin: .backup(source))
         let copy = MachineDefinition(

@@ -60,12 +60,13 @@ package final class ResticStore: BackupStorePort {
     }
 
     package func restore(
-        disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool,
+        disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool = true,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) {
         try await run(on: target) { (restic) throws(BackupError) in
             let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
-            try DiskRestore.run(disk: disk, of: backup, from: restic, into: destination, ProgressReport(progress))
+            let reader = usesCache ? restic : restic.withEmptyCache
+            try DiskRestore.run(disk: disk, of: backup, from: reader, into: destination, ProgressReport(progress))
         }
     }
 

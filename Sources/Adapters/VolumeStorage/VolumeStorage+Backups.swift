@@ -20,7 +20,7 @@ extension VolumeStorage {
                     }
                     try await backups.restore(
                         disk: source.disk, bytes: source.bytes, of: source.backup, in: target, into: draft, isZeroed: true,
-                        progress: work.progress)
+                        usesCache: !source.isTest, progress: work.progress)
                 } catch { throw VolumeError(error, reading: source) }
             }
             return nil

@@ -9,6 +9,7 @@ extension WireBackupSource {
         disk = source.disk
         bytes = source.bytes
         allowsHoles = source.allowsHoles
+        isTest = source.isTest
         spaceMebibytes = Int64(source.space.count)
     }
 
@@ -16,6 +17,7 @@ extension WireBackupSource {
         guard let name = BackupName(target) else { throw .outOfRange("backup_source.target") }
         var source = BackupSource(target: name, backup: backup, disk: disk, bytes: bytes)
         source.allowsHoles = allowsHoles
+        source.isTest = isTest
         source.space = try WireField.size(spaceMebibytes, "backup_source.space_mebibytes")
         return source
     }

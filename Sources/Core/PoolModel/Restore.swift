@@ -8,6 +8,8 @@ package struct BackupSource: Hashable, Sendable {
     package let bytes: Int64
     /// Whether pieces that cannot be read become zeros.
     package var allowsHoles = false
+    /// Whether the restore must prove that the target has all of it. The server's cache may not help then.
+    package var isTest = false
     /// The free space without which the restore does not begin.
     package var space = Mebibytes.zero
 

@@ -49,8 +49,9 @@ package protocol BackupStorePort: Sendable {
     /// - Parameters:
     ///   - bytes: the size that the caller expects, from `StoredBackup.disks`. Another size in the manifest is an error.
     ///   - isZeroed: whether `path` reads as zeros now. The call then writes no zeros, and a sparse file stays sparse.
+    ///   - usesCache: whether this server's cache may replace files of the target.
     func restore(
-        disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool,
+        disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError)
 

@@ -334,6 +334,7 @@ package struct MachineRestore {
     package mutating func test(of machine: VirtualMachine, _ probe: RestoreProbe, group: GroupReference?) throws(APIRefusal) -> PoolCommand
     {
         try requireDisks()
+        volumes.isTest = true
         // A user does not see all names, so a number would not make this one unique.
         let name = try MachineReading.name(
             "\(machine.name.text.prefix(60))-test-\(MachineReading.randomIdentifier().description.prefix(6))")
@@ -367,6 +368,7 @@ struct RestoredVolumes {
     private(set) var definitions: [VolumeDefinition] = []
     /// Whether all data must fit from the beginning. The figure includes stored zeros, so it must not keep a lost machine from coming back.
     var reservesSpace = false
+    var isTest = false
     /// The tags of the machine. One may still name a disk that is gone, and backups would leave out a new disk with that name.
     var tagKeys: Set<String> = []
     let survivors: SurvivingFiles
@@ -404,6 +406,7 @@ struct RestoredVolumes {
         }
         var content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: disk.bytes)
         content.allowsHoles = source.allowsHoles
+        content.isTest = isTest
         if reservesSpace { content.space = Mebibytes(Int(disk.dataBytes >> 20)) }
         let former = formerRepository.flatMap(RepositoryName.init).flatMap(state.repository(named:)).flatMap { $0.job == nil ? $0 : nil }
         let repository = if let known = wanted ?? former ?? home { known } else { try state.repository(for: content.size) }

@@ -135,6 +135,8 @@ struct HostileBackupTests {
         guard case .restore(.test(_, let copy, _)) = command else { throw Scene.Unexpected.stream }
         #expect(copy.requirements.interfaces.isEmpty && copy.requirements.disks.count == 1 && copy.hostSettings == [.key("kernel")])
         #expect(restore.notes.count { $0.contains("/etc/shadow") } == 1)
+        guard case .backup(let content)? = copy.volumes.first?.origin else { throw Scene.Unexpected.stream }
+        #expect(content.isTest)
     }
 
     @Test("a pool gets the machines from its own backups, and the later of two machines keeps their name")

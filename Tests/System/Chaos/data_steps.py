@@ -459,6 +459,19 @@ def forged_owner(turn):
     hide_loss(turn, forge)
 
 
+@step
+def cached_trees(turn):
+    """Only the server's cache has the trees of the backup that it tests."""
+    name = turn.site.any_machine()
+    _, packs = back_up_changes(turn, name)
+    for pack in packs[:-1]:
+        pack.unlink()
+    turn.check(GOOD, not turn.pool.accepts(f"backup test {name} --timeout 20s"), "A backup without its trees has passed its test.")
+    turn.pool.await_target()
+    turn.auditor.audit()
+    turn.accept_loss()
+
+
 def second_pool(turn, option):
     """Another pool makes a backup, and the first pool checks the target in the middle of it."""
     site = turn.site

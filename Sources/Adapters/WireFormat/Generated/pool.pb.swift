@@ -3781,6 +3781,8 @@ nonisolated struct WireBackupSource: Sendable {
 
   var spaceMebibytes: Int64 = 0
 
+  var isTest: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -17622,7 +17624,7 @@ nonisolated extension WireVolumeRestore: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupSource"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0\u{3}space_mebibytes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0\u{3}space_mebibytes\0\u{3}is_test\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17636,6 +17638,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowsHoles) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.spaceMebibytes) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isTest) }()
       default: break
       }
     }
@@ -17660,6 +17663,9 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.spaceMebibytes != 0 {
       try visitor.visitSingularInt64Field(value: self.spaceMebibytes, fieldNumber: 6)
     }
+    if self.isTest != false {
+      try visitor.visitSingularBoolField(value: self.isTest, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17670,6 +17676,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.bytes != rhs.bytes {return false}
     if lhs.allowsHoles != rhs.allowsHoles {return false}
     if lhs.spaceMebibytes != rhs.spaceMebibytes {return false}
+    if lhs.isTest != rhs.isTest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
