@@ -327,6 +327,25 @@ import Testing
         #expect(lost == [BackupKey(1): true, BackupKey(8): true])
     }
 
+    @Test("a lost backup that comes back is in doubt, and a running check begins again")
+    func doubtsReturnedBackup() throws {
+        var pool = try Pool()
+        let machine = try pool.scene.createMachine("web")
+        pool.end(try pool.backUp(machine))
+        pool.report { $0.checked = .all }
+        pool.report { $0.missing = [BackupKey(1)] }
+        let check = try pool.scene.task(pool.scene.apply(.backup(.begin(.check(readsAll: true), target: pool.name))))
+
+        pool.report { $0.found = [BackupKey(1)] }
+
+        let target = try pool.table.target(pool.name)
+        #expect(target.isCheckDue && target.ledger["1"]?.verifiedAt == nil)
+        #expect(pool.table.job(check)?.stop == .outdated)
+        #expect(try pool.lastGood(of: machine) == nil)
+        pool.report { $0.checked = .all }
+        #expect(try pool.lastGood(of: machine) == "1")
+    }
+
     @Test("a former owner begins no more jobs")
     func yieldsTarget() throws {
         var pool = try Pool()

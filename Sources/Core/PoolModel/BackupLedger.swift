@@ -72,6 +72,9 @@ package struct BackupLedger: Hashable, Sendable {
         return report
     }
 
+    /// Whether the report has found a lost backup again.
+    package func regainsBackup(by report: TargetReport) -> Bool { report.found.contains { records[$0]?.isLost == true } }
+
     /// A full ledger drops its oldest record.
     package mutating func add(_ key: BackupKey, at index: LogIndex) {
         records[key, default: Record(addedAt: index)].isLost = false
@@ -181,6 +184,8 @@ extension BackupTarget {
         if !isSuspect, report.isSuspect || report.damaged.contains(where: { ledger.records[$0]?.isDamaged != true }) {
             suspect()
         }
+        // The list does not show whether the data has come back too.
+        if ledger.regainsBackup(by: report) { suspect() }
         ledger.take(report, isOwner: isOwner, at: index)
         guard let extent = report.checked, extent == .all || !isSuspect else { return }
         isSuspect = false

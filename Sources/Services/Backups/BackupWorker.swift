@@ -58,7 +58,7 @@ struct BackupWorker: Sendable {
             if !expired.isEmpty { try await keeper.checkStructure(of: target) }
             return try await forget(expired)
         case .forget(let backups): return try await forget(backups)
-        case .check(let readsAll): return try await keeper.check(readsAll: readsAll, progress: progress)
+        case .check(let readsAll): return try await keeper.check(target, readsAll: readsAll, progress: progress)
         }
     }
 

@@ -83,11 +83,11 @@ struct TargetKeeper: Sendable {
     }
 
     /// The object locks come first, because they end with time. Only a target without any harm is pruned.
-    func check(readsAll: Bool, progress: @Sendable (Int) -> Void) async throws -> BackupFindings {
+    func check(_ target: BackupTarget, readsAll: Bool, progress: @Sendable (Int) -> Void) async throws -> BackupFindings {
         var findings = BackupFindings()
         findings.lockDays = try await store.extendLocks(access)?.days ?? 0
         progress(100)
-        let (damaged, extent) = try await heal(readsAll || operation.target.isSuspect ? .all : .quarter)
+        let (damaged, extent) = try await heal(readsAll || target.isSuspect ? .all : .quarter)
         let checked = try await report {
             $0.checked = extent
             $0.damaged = damaged.prefix(BackupLedger.limit).map { BackupKey(of: $0) }

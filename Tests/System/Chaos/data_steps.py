@@ -472,6 +472,34 @@ def cached_trees(turn):
     turn.accept_loss()
 
 
+def return_backup(turn, has_data):
+    """A verified backup vanishes, a check takes its packs out of the index, and then a list finds it again."""
+    turn.accept_loss()
+    lost, packs = back_up_changes(turn, turn.site.any_machine())
+    turn.check_target()
+    snapshot = turn.site.target / "snapshots" / lost
+    away = {path: path.rename(turn.site.folder / path.name) for path in [*packs, snapshot]}
+    turn.check_target()
+    for path in away if has_data else [snapshot]:
+        away[path].rename(path)
+    wait("the list to have the backup", lambda: any(each["id"] == lost for each in turn.pool.backups()), 90)
+    turn.pool.await_target()
+    turn.auditor.audit()
+    if has_data:
+        turn.check(READABLE, lost in turn.pool.good_backups(), "The pool does not accept a backup whose files are back.")
+    turn.accept_loss()
+
+
+@step
+def returned_backup(turn):
+    return_backup(turn, has_data=True)
+
+
+@step
+def returned_snapshot(turn):
+    return_backup(turn, has_data=False)
+
+
 def second_pool(turn, option):
     """Another pool makes a backup, and the first pool checks the target in the middle of it."""
     site = turn.site

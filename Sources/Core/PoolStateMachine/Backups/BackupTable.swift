@@ -93,9 +93,7 @@ package struct BackupTable: Hashable, Sendable {
         if isMoved { target.ledger.dropVerifications() }
         if isMoved, target.harm != nil || !target.checkFailure.isEmpty { target.isCheckDue = true }
         if target.isSuspect { target.isCheckDue = true }
-        for position in jobs.indices where isMoved || definition.isReadOnly {
-            if jobs[position].target == name, jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
-        }
+        if isMoved || definition.isReadOnly { repeatJobs(at: name) { _ in true } }
         if !definition.isReadOnly { target.ledger.takeOver() }
         target.isTakenOver = false
         target.definition = definition
@@ -121,6 +119,8 @@ package struct BackupTable: Hashable, Sendable {
     // MARK: Findings
 
     mutating func take(_ report: TargetReport, at name: BackupName, _ context: ApplyContext) {
+        // A running check would verify the backup, although it may not have read it.
+        if report.job == nil, targets[name]?.ledger.regainsBackup(by: report) == true { repeatJobs(at: name) { $0.isExclusive } }
         targets[name]?.take(report, at: context.proposedAt, context.index)
         dropResults(of: report.missing, at: name)
     }
@@ -262,14 +262,19 @@ package struct BackupTable: Hashable, Sendable {
         if let position = jobs.firstIndex(where: { $0.id == job.id }) { jobs[position] = job } else { jobs.append(job) }
     }
 
+    /// Stops the running attempts, so that new ones follow.
+    private mutating func repeatJobs(at name: BackupName, where isOutdated: (BackupWork) -> Bool) {
+        for position in jobs.indices where jobs[position].target == name && isOutdated(jobs[position].work) {
+            if jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
+        }
+    }
+
     /// Hides a backup that may not show one moment, until the next expiry deletes it.
     mutating func reject(_ backup: String, at name: BackupName, _ context: ApplyContext) {
         guard var target = targets[name] else { return }
         target.rejected = Array((target.rejected + [backup]).suffix(BackupLimits.identifiers))
         // A running expiry does not know this backup, and its end would clear the list.
-        for position in jobs.indices where jobs[position].target == name && jobs[position].work == .expire {
-            if jobs[position].server != nil, jobs[position].stop == nil { jobs[position].stop = .outdated }
-        }
+        repeatJobs(at: name) { $0 == .expire }
         (target.isExpiryDue, target.changedAt) = (true, context.index)
         targets[name] = target
     }
