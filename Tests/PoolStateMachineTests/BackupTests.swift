@@ -346,6 +346,22 @@ import Testing
         #expect(try pool.lastGood(of: machine) == "1")
     }
 
+    @Test("only a check of all data clears the damage of a backup", arguments: [TargetReport.Extent.quarter, .all])
+    func clearsDamage(extent: TargetReport.Extent) throws {
+        var pool = try Pool()
+        pool.end(try pool.backUp(try pool.scene.createMachine("web")))
+        pool.report {
+            $0.checked = .all
+            $0.damaged = [BackupKey(1)]
+        }
+
+        for _ in 1...4 { pool.report { $0.checked = extent } }
+
+        let record = try #require(pool.table.targets[pool.name]?.ledger["1"])
+        #expect(record.isDamaged == (extent == .quarter))
+        #expect(record.isDamaged == (record.verifiedAt == nil))
+    }
+
     @Test("a former owner begins no more jobs")
     func yieldsTarget() throws {
         var pool = try Pool()

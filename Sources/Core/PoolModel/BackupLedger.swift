@@ -110,7 +110,8 @@ package struct BackupLedger: Hashable, Sendable {
     }
 
     package mutating func pass(_ key: BackupKey, _ extent: TargetReport.Extent, at time: PoolTime) {
-        guard var record = records[key] else { return }
+        // The damage may be in another quarter.
+        guard var record = records[key], extent == .all || !record.isDamaged else { return }
         if record.isDamaged { record.isReleased = false }
         record.isDamaged = false
         record.quarters = extent == .all ? 0 : (record.quarters + 1) % 4

@@ -87,13 +87,15 @@ struct TargetKeeper: Sendable {
         var findings = BackupFindings()
         findings.lockDays = try await store.extendLocks(access)?.days ?? 0
         progress(100)
-        let (damaged, extent) = try await heal(readsAll || target.isSuspect ? .all : .quarter)
+        var found = try await heal(readsAll || target.isSuspect ? .all : .quarter)
+        // A damaged backup seems to be healed, and only all data can prove that.
+        if found.extent == .quarter, found.damaged.count < target.ledger.damagedCount { found = try await heal(.all) }
         let checked = try await report {
-            $0.checked = extent
-            $0.damaged = damaged.prefix(BackupLedger.limit).map { BackupKey(of: $0) }
+            $0.checked = found.extent
+            $0.damaged = found.damaged.prefix(BackupLedger.limit).map { BackupKey(of: $0) }
         }
         progress(700)
-        try await forget(damaged.filter { checked.ledger[$0]?.isReleased == true })
+        try await forget(found.damaged.filter { checked.ledger[$0]?.isReleased == true })
         // The check may have taken hours.
         if let harm = try await compare(try await store.list(access, subject: nil), with: checked).harm {
             throw Refused(.backupTargetFailed, harm)
