@@ -111,7 +111,7 @@ needs "a thin pool and XFS" 'in_dom0 "modprobe -a dm-thin-pool xfs fuse; lvm vgc
   mkdir -p /disk/xfs /disk/plain /disk/target; mount -t xfs /dev/vg0/files /disk/xfs"'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'
-needs "a backup target in a folder" 'pool backup target add safe /disk/target --compression off > /dev/null; pool backup target ls'
+needs "a backup target in a folder" 'pool backup target add safe /disk/target --compression off --sheet "$work/sheet"; pool backup target ls'
 needs "three repositories" 'for pair in xfs=/disk/xfs thin=vg0/thin plain=/disk/plain; do
     pool storage add ${pair#*=} --name ${pair%=*}; until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"
   done'

@@ -16,7 +16,7 @@ set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
-  busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
+  busybox-static bash dash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
   restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap python3.11-minimal libpython3.11-stdlib)
 # Dependencies that only installation scripts need. The image uses no file of them.
@@ -245,6 +245,9 @@ done
 
 into=$work/tools
 for program in /usr/bin/{restic,ssh,setpriv,nice,env,unshare,mount,qemu-img,qemu-nbd} /usr/sbin/{thin_delta,nbd-client}; do copy $program; done
+# For the files of a backup target. The shell of BusyBox would prefer its own dd, which follows links. /usr/sbin comes first in the path.
+for program in /usr/bin/{dash,dd,mv,sync}; do copy $program; done
+ln -s ../bin/dash "$into/usr/sbin/sh"
 # For the sandbox of an import.
 for program in /usr/bin/{bwrap,choom,prlimit}; do copy $program; done
 install -D "$into/usr/bin/bwrap" "$into/usr/libexec/bwrap"
