@@ -42,7 +42,9 @@ class Turn:
         return new[-1]
 
     def run_plan(self, plan="nightly"):
-        self.pool.ovm(f"backup plan run {plan}")
+        # The command also reports damage that an earlier step has left.
+        has_damage = any(backup["state"] == "damaged" for backup in self.pool.backups())
+        (self.pool.accepts if has_damage else self.pool.ovm)(f"backup plan run {plan}")
         self.pool.await_target()
         new = self.note()
         missing = self.site.machines.keys() - {backup["name"] for backup in new}
