@@ -75,11 +75,11 @@ struct TargetKeeper: Sendable {
     }
 
     /// Throws if the target lacks data, unless only the backups with known damage need it. It reads no piece of a disk.
-    func checkStructure(of target: BackupTarget) async throws {
+    func checkStructure(of target: BackupTarget) async throws(BackupError) {
         guard let damage = try await store.check(access, part: nil) else { return }
-        guard damage.isRestSound, try await store.incompleteBackups(in: access).allSatisfy({ target.ledger[$0]?.isDamaged == true }) else {
-            throw BackupError(.damaged)
-        }
+        guard damage.isRestSound else { throw BackupError(.damaged) }
+        let incomplete = try await store.incompleteBackups(in: access)
+        guard incomplete.allSatisfy({ target.ledger[$0]?.isDamaged == true }) else { throw BackupError(.damaged) }
     }
 
     /// The object locks come first, because they end with time. Only a target without any harm is pruned.
