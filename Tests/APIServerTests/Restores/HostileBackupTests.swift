@@ -192,7 +192,7 @@ struct HostileBackupTests {
     func doubtsUUID(isSameMachine: Bool) async throws {
         let lost = UniqueIdentifier(high: 1, low: 1)
         let target = try #require(BackupName("vault"))
-        let labels = ["pool": lost.description, "ownerName": "admin", "machine": isSameMachine ? web.id.description : "1"]
+        let labels = ["pool": lost.description, "ownerName": "admin", "machine": "\(web.id.number + (isSameMachine ? 0 : 1))"]
         func backup(of kind: BackupSubject.Kind, _ uuid: UniqueIdentifier) -> RestoreSource {
             let subject = BackupSubject(kind: kind, identifier: uuid, name: "hr", labels: labels)
             return RestoreSource(ListedBackup(StoredBackup(id: "1", subject: subject, time: .zero, sequence: 1, disks: []), at: target))
