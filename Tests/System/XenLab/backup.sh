@@ -63,6 +63,12 @@ snapshots() {
   pool snapshot rm "$1" moment
   is_moment copy "$from" "$to"
 }
+# restores NAME: restores the last backup as the machine `copy`. Its kernel is a file of the server, so that needs a confirmation.
+restores() {
+  local command=(backup restore "$(result "$1" backup)" --as copy --repository "$1")
+  [ -s "$work/code" ] || refuses /img/vmlinux "${command[@]}" | grep -oP -e '--confirm \K[0-9a-f]{20}' > "$work/code"
+  pool "${command[@]}" --confirm "$(head -1 "$work/code")"
+}
 # backs_up NAME READING: the backup must report this kind of reading, and a restore must show one moment.
 backs_up() {
   local from to
@@ -70,7 +76,7 @@ backs_up() {
   pool backup run "$1"
   to=$(blocks "$1")
   [ "$(result "$1" reading)" = "$2" ] || { pool backup status "$1" -o json; return 1; }
-  pool backup restore "$(result "$1" backup)" --as copy --repository "$1"
+  restores "$1"
   echo "$(result "$1" readMiB) MiB read; $(is_moment copy "$from" "$to" | tail -1)" | grep blocks$
 }
 # survives_kill NAME: the agent is killed while restic reads. The next agent finishes the backup.
@@ -83,7 +89,7 @@ survives_kill() {
   start_agent
   until_true $PATIENCE "[ \"\$(result $1 status)\" = good ] && [ -z \"\$(result $1 task)\" ]"
   is_clean
-  pool backup restore "$(result "$1" backup)" --as copy --repository "$1"
+  restores "$1"
   is_moment copy "$from" "$(blocks "$1")"
 }
 # overflows: the guest replaces more than the store of the temporary snapshot holds, while the backup is stalled.
