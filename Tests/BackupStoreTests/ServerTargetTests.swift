@@ -141,9 +141,10 @@ struct ServerTargetTests {
 
         try scene.shell(tools + "retain 30")
         for one in [target, many] { #expect(try await scene.store.extendLocks(one) == ObjectLock(days: 30, isStrict: true)) }
+        // No restore needs the mark of the owner.
         try scene.shell(
             tools + """
-                for key in $(rclone lsf -R --files-only :s3:vault/pool | sed s,^,pool/,) many/keys/2004; do
+                for key in $(rclone lsf -R --files-only --exclude /ovm-owner :s3:vault/pool | sed s,^,pool/,) many/keys/2004; do
                   until=$(s3 GET vault/$key?retention= | grep -o '20..-..-..T[^<]*')
                   [ $(date -d $until +%s) -gt $(date -d '29 days' +%s) ] || exit 1
                 done; retain 2
