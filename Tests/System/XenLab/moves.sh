@@ -83,7 +83,8 @@ if wants migrate; then
   step "the sending agent is killed" 'pool vm migrate writer --repository near --bandwidth 1 --no-wait; mirrors 2; kill_agent 2
     server=2; counts_on writer; in_dom0 -2 "until_true 60 \"! dmsetup table | grep mirror\""; start_agent 2; stays far'
   step "it migrates into a thin pool" 'moves writer --repository thin; is_right thin'
-  step "an evacuation takes the disks along" 'pool server maintenance on xen1 --evacuate; is_right far'
+  # Status 4 means that the client could not learn the result. The pool has it.
+  step "an evacuation takes the disks along" 'pool server maintenance on xen1 --evacuate || [ $? = 4 ]; is_right far'
 fi
 step "the machine boots from its new disks" 'pool vm reboot writer --force; becomes writer Running
   server=$(place writer); counts_on writer'
