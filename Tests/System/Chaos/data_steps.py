@@ -477,8 +477,12 @@ def cached_trees(turn):
 def return_backup(turn, has_data):
     """A verified backup vanishes, a check takes its packs out of the index, and then a list finds it again."""
     turn.accept_loss()
-    lost, packs = back_up_changes(turn, turn.site.any_machine())
-    turn.check_target()
+    # Now and then, the prune after the check merges the new packs with others.
+    for _ in range(4):
+        lost, packs = back_up_changes(turn, turn.site.any_machine())
+        turn.check_target()
+        if all(pack.exists() for pack in packs):
+            break
     snapshot = turn.site.target / "snapshots" / lost
     away = {path: path.rename(turn.site.folder / path.name) for path in [*packs, snapshot]}
     turn.check_target()

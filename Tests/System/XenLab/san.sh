@@ -7,6 +7,7 @@
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
 export SAN=4
+export SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
 
 # on_disk NAME DEVICE: creates a machine with this disk.
@@ -15,7 +16,7 @@ starts() { pool vm start "$1"; becomes "$1" Running; }
 # keeps NAME WORD UNIT: the guest writes the word, which must arrive on this disk of the SAN.
 keeps() { in_dom0 "-$(place "$1")" "types $1 'keep $2' 'has kept $2'"; grep -aq "$2" "$RUN/san$3.disk"; }
 
-needs "two servers boot" './boot.sh up 2'
+needs "two servers boot" './boot.sh up 2; free_clocks'
 needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done'
 needs "a disk gets two partitions" 'python3 -c "import struct, sys
 table = b\"\".join(struct.pack(\"<4xB3xII\", 0x83, start, 8192) for start in (2048, 10240))
