@@ -97,8 +97,9 @@ overflows() {
   local from
   in_dom0 "mount -t tmpfs -o size=160M none /var/lib/ovm/captures"
   pool backup run plain > "$work/overflow" 2>&1 &
-  in_dom0 "until_true $PATIENCE 'grep -q ovm.capture /sys/block/dm-*/dm/name && pidof restic'; stalled=\$(pidof restic); kill -STOP \$stalled
-    types plain 'rush 48' 'has rushed'; dmsetup status | grep Invalid; kill -CONT \$stalled"
+  # A backup runs several short restics, so one may end before it gets the signal.
+  in_dom0 "until_true $PATIENCE 'grep -q ovm.capture /sys/block/dm-*/dm/name && killall -STOP restic'
+    types plain 'rush 48' 'has rushed'; dmsetup status | grep Invalid; killall -CONT restic"
   if wait $!; then return 1; fi
   from=$(blocks plain)
   until_true $PATIENCE "[ \$(blocks plain) -gt $from ]"
