@@ -74,7 +74,7 @@ clones_one_moment() {
 
 needs "the server boots" './boot.sh up 1'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"; ./dom0.sh 1 "ovm --version"'
-needs "a thin pool" 'in_dom0 "modprobe dm-thin-pool; lvm vgcreate vg0 /dev/spare; lvm lvcreate --type thin-pool -L 1G -n thin vg0"'
+needs "a thin pool" 'in_dom0 "modprobe -a dm-thin-pool dm-snapshot; lvm vgcreate vg0 /dev/spare; lvm lvcreate --type thin-pool -L 1G -n thin vg0"'
 needs "an NFS server that mounts from itself" 'in_dom0 "lvm lvcreate -L 400M -n files vg0; modprobe xfs; mkfs.xfs -q /dev/vg0/files
   mkdir -p /disk/nfs/slow /disk/nfs/fast; mount -t xfs /dev/vg0/files /disk/nfs/fast; serve_nfs
   exportfs -o rw,no_root_squash,insecure,no_subtree_check,fsid=1 10.77.0.0/24:/disk/nfs/fast
