@@ -95,7 +95,7 @@ survives_kill() {
 # overflows: the guest replaces more than the store of the temporary snapshot holds, while the backup is stalled.
 overflows() {
   local from
-  in_dom0 "mount -t tmpfs -o size=160M none /var/lib/ovm/captures"
+  in_dom0 "mkdir -p -m 700 /var/lib/ovm/captures; mount -t tmpfs -o size=160M none /var/lib/ovm/captures"
   pool backup run plain > "$work/overflow" 2>&1 &
   # A backup runs several short restics, so one may end before it gets the signal.
   in_dom0 "until_true $PATIENCE 'grep -q ovm.capture /sys/block/dm-*/dm/name && killall -STOP restic'
