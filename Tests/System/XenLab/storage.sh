@@ -18,7 +18,11 @@ path() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.
 begins() { in_dom0 "[ \"\$(head -c ${#2} $(path "$1"))\" = '$2' ]"; }
 # seen SIZE: whether the guest's disk has so many MiB. A guest learns of a new size when it next uses the disk.
 seen() { in_dom0 "[ \$(xenstore-read /local/domain/0/backend/vbd/\$(xl domid guest)/51712/sectors) = $(($1 * 2048)) ]"; }
-writes() { in_dom0 "types guest 'keep $1' 'has kept $1'"; }
+# writes TEXT: the guest first waits for its kernel to see a new disk. Otherwise `dd` would create a plain file in its place.
+writes() {
+  in_dom0 "types guest 'run sees-$1 until [ -b /dev/xvda ]; do sleep 0.1; done' 'ran sees-$1 0'"
+  in_dom0 "types guest 'keep $1' 'has kept $1'"
+}
 # number DISK: prints the number at the beginning of the disk.
 number() { in_dom0 "dd if=$(path "$1") bs=512 count=1 iflag=direct 2>/dev/null | head -1"; }
 # place_of REPOSITORY NAME: prints the path that a new disk gets.
