@@ -27,7 +27,7 @@ struct SignOnSettingsTests {
         #expect(
             person
                 == DirectoryPerson(
-                    identity: ExternalIdentity(issuer: "https://login.example.org/staff", subject: "4711"), name: "anna"))
+                    identity: ExternalIdentity(issuer: "https://login.example.org/staff", subject: "4711"), name: "anna@example.org"))
     }
 
     @Test(

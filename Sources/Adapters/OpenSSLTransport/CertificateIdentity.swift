@@ -5,7 +5,7 @@
 package enum CertificateIdentity: Hashable, Sendable, CustomStringConvertible {
     /// `ovm://POOL/server/ID`; the identifier is one or more.
     case server(pool: String, id: UInt64)
-    /// `ovm://POOL/operator/NAME`; the name has 1 to 64 characters of `A-Z a-z 0-9 . _ -`.
+    /// `ovm://POOL/operator/NAME`; the name has 1 to 64 characters of `A-Z a-z 0-9 . _ - + @`.
     case `operator`(pool: String, name: String)
 
     /// The beginning of every identity.
@@ -75,7 +75,7 @@ package enum CertificateIdentity: Hashable, Sendable, CustomStringConvertible {
         return text.utf8.allSatisfy { character in
             switch character {
             case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"),
-                UInt8(ascii: "."), UInt8(ascii: "_"), UInt8(ascii: "-"):
+                UInt8(ascii: "."), UInt8(ascii: "_"), UInt8(ascii: "-"), UInt8(ascii: "+"), UInt8(ascii: "@"):
                 true
             default: false
             }

@@ -24,7 +24,7 @@ extension WirePrincipal {
     func model() throws(WireError) -> Principal {
         switch kind {
         case .operator(let wire):
-            guard NameRule.accepts(wire.name, longest: 64) else { throw .outOfRange("principal.operator.name") }
+            guard NameRule.acceptsAccount(wire.name) else { throw .outOfRange("principal.operator.name") }
             return .operator(
                 name: wire.name, account: AccountID(wire.credential), token: wire.hasToken ? LogIndex(wire.token) : nil)
         case .server(let server): return .server(try WireField.server(server, "principal.server"))

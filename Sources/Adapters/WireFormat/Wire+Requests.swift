@@ -144,7 +144,7 @@ extension WireField {
 
     static func account(_ text: String) throws(WireError) -> AccountReference {
         if let number = number(text) { return .numbered(AccountID(number)) }
-        guard NameRule.accepts(text, longest: 64) else { throw .outOfRange("account") }
+        guard NameRule.acceptsAccount(text) else { throw .outOfRange("account") }
         return .named(text)
     }
 

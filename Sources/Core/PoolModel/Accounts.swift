@@ -41,7 +41,7 @@ package enum OperatorRole: Int, Hashable, Comparable, Sendable, CaseIterable {
 
 /// A new account. It needs no credential at first: an administrator can add one later.
 package struct AccountDefinition: Hashable, Sendable {
-    /// 1 to 64 of `[A-Za-z0-9._-]`.
+    /// See `NameRule.acceptsAccount`.
     package let name: String
     package let role: OperatorRole
     /// Whether a viewer sees the whole pool, and not only the machines of its groups. Other roles ignore it.

@@ -57,6 +57,14 @@ package enum NameRule {
         return isAlphanumeric(first) && text.utf8.allSatisfy(isNameByte)
     }
 
+    /// Whether `text` is the name of an account: a usual name, or a mail address. Both have at most 64 bytes.
+    package static func acceptsAccount(_ text: String) -> Bool {
+        guard let at = text.utf8.firstIndex(of: UInt8(ascii: "@")) else { return accepts(text, longest: 64) }
+        guard text.utf8.count <= 64, let first = text.utf8.first, isAlphanumeric(first) else { return false }
+        let domain = String(decoding: text.utf8[at...].dropFirst(), as: UTF8.self)
+        return text.utf8[..<at].allSatisfy { isNameByte($0) || $0 == UInt8(ascii: "+") } && accepts(domain, longest: 64)
+    }
+
     static func isNameByte(_ byte: UInt8) -> Bool {
         isAlphanumeric(byte) || byte == UInt8(ascii: ".") || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "-")
     }

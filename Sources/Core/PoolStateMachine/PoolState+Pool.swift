@@ -7,7 +7,7 @@ extension PoolState {
         guard NameRule.accepts(foundation.name, longest: 63) else {
             throw Refused(.invalidValue, .poolNameInvalid)
         }
-        guard NameRule.accepts(foundation.account.name, longest: 64) else {
+        guard NameRule.acceptsAccount(foundation.account.name) else {
             throw Refused(.invalidValue, .firstAccountNameInvalid)
         }
         guard foundation.account.role == .administrator, foundation.account.lifetimeMilliseconds == nil else {

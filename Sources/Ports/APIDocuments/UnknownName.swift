@@ -1,3 +1,5 @@
+import PoolModel
+
 /// The facts of a problem with the code `unknown-name`.
 package struct UnknownName: Hashable, Sendable {
     package static let code = "unknown-name"
@@ -51,7 +53,7 @@ package struct ListHint: Hashable, Sendable {
     }
 
     package static func tokens(of account: String) -> ListHint {
-        let name = PercentText.encode(account)
+        let name = NameRule.acceptsAccount(account) ? account : PercentText.encode(account)
         return ListHint(path: "accounts/\(name)/tokens", command: ["account", "token", "ls"], target: name)
     }
 

@@ -23,11 +23,10 @@ extension SignOnSettings {
         return given.max().map { .role($0) } ?? .missing
     }
 
-    /// Returns the name for a new account. An address such as `anna@example.org` gives `anna`.
+    /// Returns the name for a new account. A mail address stays whole, because two domains can each have an `anna`.
     private func name(in claims: [String: JSONValue]) -> String? {
-        let text = Self.value(nameClaim ?? "preferred_username", in: claims)?.text ?? ""
-        let name = String(text.prefix { $0 != "@" })
-        return NameRule.accepts(name, longest: 64) ? name : nil
+        let name = Self.value(nameClaim ?? "preferred_username", in: claims)?.text ?? ""
+        return NameRule.acceptsAccount(name) ? name : nil
     }
 
     /// Finds a claim by its name. Some providers put claims into objects, so `realm_access.roles` is a path if no claim has that name.

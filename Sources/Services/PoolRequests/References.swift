@@ -23,7 +23,7 @@ package enum References {
     }
 
     package static func account(named text: String) throws(APIRefusal) -> AccountReference {
-        guard NameRule.accepts(text, longest: 64) else { throw .notFound("account", text, list: .accounts) }
+        guard NameRule.acceptsAccount(text) else { throw .notFound("account", text, list: .accounts) }
         return .named(text)
     }
 

@@ -255,7 +255,7 @@ package struct LostObjectReading {
             notes.append("The account has no credential, because a backup has no tokens. `ovm account token create` makes one.")
         }
         let definition = AccountDefinition(
-            name: try valid(NameRule.accepts(account.name, longest: 64) ? account.name : nil, "name"),
+            name: try valid(NameRule.acceptsAccount(account.name) ? account.name : nil, "name"),
             role: try valid(OperatorRole(word: account.role), "role"), seesWholePool: account.seesWholePool, password: password,
             groups: try References.groups(account.groups), externalIdentity: identity, lifetimeMilliseconds: lifetime)
         var details: [AccountRequest] = account.isLocked ? [.setLocked(true)] : []

@@ -50,7 +50,8 @@ async function drawQRCode(text) {
 export function NewSecret({ account, secret }) {
   const [picture, setPicture] = useState(/** @type {{ path: string, width: number } | false} */ (null));
   // The app shows the label, and people may have accounts in several pools.
-  const address = `otpauth://totp/ovm:${encodeURIComponent(`${account}@${location.hostname}`)}?secret=${secret}&issuer=ovm`;
+  const label = account.includes("@") ? `${account} (${location.hostname})` : `${account}@${location.hostname}`;
+  const address = `otpauth://totp/ovm:${encodeURIComponent(label)}?secret=${secret}&issuer=ovm`;
   useEffect(() => void drawQRCode(address).then(setPicture, () => setPicture(false)), [address]);
   return html`
     <div class="new-secret">

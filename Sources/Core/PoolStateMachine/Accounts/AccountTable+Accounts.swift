@@ -13,7 +13,7 @@ extension AccountTable {
     }
 
     private func check(_ definition: AccountDefinition) throws(Refused) {
-        guard NameRule.accepts(definition.name, longest: 64) else {
+        guard NameRule.acceptsAccount(definition.name) else {
             throw Refused(.invalidValue, .accountNameInvalid)
         }
         guard account(named: definition.name) == nil else {

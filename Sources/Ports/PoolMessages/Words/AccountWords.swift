@@ -29,7 +29,9 @@ enum AccountWords {
         .accountInTooManyGroups: "An account can be in at most {limit} groups, but this one would be in {count}. => Choose fewer groups.",
         .accountLimitReached:
             "The pool has reached its limit of {limit} accounts. => Delete an account first[: `ovm account revoke NAME`].{@account-revoke}",
-        .accountNameInvalid: "This account name is not allowed. => Use 1 to 64 letters, digits, dots, hyphens or underscores.",
+        .accountNameInvalid: """
+        This account name is not allowed. => Use 1 to 64 letters, digits, dots, hyphens or underscores, or a mail address of that length.
+        """,
         .accountTokenWasAdded: "Account {account} has a new token (number {token}). The token gives the rights of the role `{role}`.",
         .accountTokenWasRemoved: "Token {token} of account {account} was removed.",
         .accountTokensReplaced: """

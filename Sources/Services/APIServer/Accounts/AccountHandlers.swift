@@ -23,7 +23,7 @@ struct AccountHandlers: Handlers {
     let api: PoolAPI
 
     func listAccounts(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<AccountDocument>> {
-        let page = try ListPage<String>(request) { NameRule.accepts($0, longest: 64) ? $0 : nil }
+        let page = try ListPage<String>(request) { NameRule.acceptsAccount($0) ? $0 : nil }
         let caller = try await callers.caller(of: request)
         // An earlier state has its own time, at which an account may not have expired yet.
         let now = request.query["at"] == nil ? clock.now().wall : PoolTime(milliseconds: 0)
@@ -40,8 +40,10 @@ struct AccountHandlers: Handlers {
     }
 
     func createAccount(_ request: APIRequest, _ wanted: CreateAccountRequest) async throws(APIRefusal) -> Reply<AccountDocument> {
-        guard NameRule.accepts(wanted.name, longest: 64) else {
-            throw .badValue("name", wanted.name, expected: "1 to 64 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+        guard NameRule.acceptsAccount(wanted.name) else {
+            throw .badValue(
+                "name", wanted.name,
+                expected: "1 to 64 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit, or a mail address of that length")
         }
         let groups = try References.groups(wanted.groups ?? [])
         let record: PasswordRecord? = if let password = wanted.password { try await api.passwords.record(of: password) } else { nil }

@@ -125,7 +125,7 @@ struct SessionHandlers: Handlers {
         _ name: String, from address: ClientAddress, _ check: () async throws(APIRefusal) -> Value
     ) async throws(APIRefusal) -> Value {
         // Other names cannot exist, and could be long.
-        let name = NameRule.accepts(name, longest: 64) ? name : ""
+        let name = NameRule.acceptsAccount(name) ? name : ""
         if let wait = api.logins.begin(name, from: address, at: clock.now().monotonic) {
             throw .tooMany("There were too many failed logins for this account or from address \(address).", wait: wait)
         }

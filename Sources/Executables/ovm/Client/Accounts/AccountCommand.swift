@@ -88,7 +88,7 @@ struct AccountCommand: AsyncParsableCommand {
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
-        @Argument(help: "The account's name: 1 to 64 characters (A-Z a-z 0-9 . _ -).") var name: String
+        @Argument(help: "The account's name: 1 to 64 characters (A-Z a-z 0-9 . _ -), or a mail address of that length.") var name: String
         @Option(help: "The account's role, which sets its permissions.") var role: AccountRole
         @Option(
             help: ArgumentHelp("Groups to add the account to. Members of a group share its virtual machines.", valueName: "group,group"),

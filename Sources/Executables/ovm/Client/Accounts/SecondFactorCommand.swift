@@ -93,7 +93,7 @@ enum SecondFactorPrompt {
         let secret = Base32.encode(Cryptography.randomBytes(20))
         Console.note(
             TextTable.printable("Add an account to your authenticator app, with this secret or with this address:") + "\n  \(secret)\n  "
-                + TextTable.printable("otpauth://totp/ovm:\(name)?secret=\(secret)&issuer=ovm") + "\n")
+                + TextTable.printable("otpauth://totp/ovm:\(PercentText.encode(name))?secret=\(secret)&issuer=ovm") + "\n")
         return (secret, try code("Code that the app shows now: "))
     }
 
