@@ -314,4 +314,19 @@ struct MachineVolumeTests {
         #expect(try pool.volume("web").owner == anna && pool.volume("web").group == shop)
         #expect(pool.scene.state.volumes.size(of: shop) == Mebibytes(1_000) && pool.scene.state.inconsistency == nil)
     }
+
+    @Test("a disk remembers the machine that could write to it, and not one that only read it")
+    func remembersFormerUse() throws {
+        var pool = try StorageScene()
+        try pool.makeVolume("records")
+        let path = "/repo/disks/records.img"
+
+        for (name, disk) in [("ward", MachineDisk(path)), ("reader", MachineDisk(path, .read))] {
+            let machine = try Self.create(try StorageScene.machine(name, disks: [disk]), in: &pool)
+            pool.scene.apply(.deleteMachine(machine.id, withDisks: false))
+        }
+
+        #expect(pool.scene.state.volumes.at(path)?.formerUse?.name.text == "ward")
+        #expect(pool.scene.state.inconsistency == nil)
+    }
 }

@@ -47,6 +47,9 @@ struct StorageRoundTripTests {
         var random = SplitMix64(seed: seed)
         var parts = try WireRoundTripTests.busyState().parts
         parts.storage = try Self.storage(&random)
+        let owners = ObjectOwners(owner: AccountID(4), group: GroupID(2))
+        let name = try #require(VirtualMachineName("gone"))
+        parts.storage.volumes[0].formerUse = FormerUse(machine: VirtualMachineID(9), name: name, owners: owners)
         let state = try PoolState(restoring: parts)
         let coding = WireStateSnapshotCoding()
 

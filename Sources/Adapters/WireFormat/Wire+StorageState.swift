@@ -92,6 +92,11 @@ extension WireVolumeState {
         isRaw = volume.isRaw
         fileBytes = volume.fileBytes
         if let machine = volume.madeWith { madeWith = machine.number }
+        if let use = volume.formerUse {
+            formerUse.machine = use.machine.number
+            formerUse.name = use.name.text
+            formerUse.owners = WireOwners(use.owners)
+        }
         if let mark = volume.export { export = WireExportMark(mark) }
     }
 
@@ -107,6 +112,10 @@ extension WireVolumeState {
         volume.wasReady = wasReady
         volume.isRaw = isRaw
         volume.fileBytes = fileBytes
+        if hasFormerUse {
+            guard let machine = VirtualMachineName(formerUse.name) else { throw .outOfRange("volume.former_use.name") }
+            volume.formerUse = FormerUse(machine: VirtualMachineID(formerUse.machine), name: machine, owners: formerUse.owners.model)
+        }
         if hasExport { volume.export = try export.model() }
         return volume
     }

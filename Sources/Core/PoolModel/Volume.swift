@@ -107,6 +107,8 @@ package struct Volume: Hashable, Sendable {
     package var createdAt = PoolTime.zero
     /// The machine that it was made or adopted with. Only such a volume is deleted with its machine.
     package var madeWith: VirtualMachineID?
+    /// The last machine that could write to this disk, and has given it up.
+    package var formerUse: FormerUse?
     /// Set for the kind `export`.
     package var export: ExportMark?
     /// Whether its content was ever complete.
@@ -145,6 +147,19 @@ package struct Volume: Hashable, Sendable {
         self.isFirstBoot = isFirstBoot
         self.reserved = reserved
         self.changedAt = changedAt
+    }
+}
+
+/// A machine at the moment when it gave up a disk. The machine may be gone, but its data is still on the disk.
+package struct FormerUse: Hashable, Sendable {
+    package let machine: VirtualMachineID
+    package let name: VirtualMachineName
+    package let owners: ObjectOwners
+
+    package init(machine: VirtualMachineID, name: VirtualMachineName, owners: ObjectOwners) {
+        self.machine = machine
+        self.name = name
+        self.owners = owners
     }
 }
 

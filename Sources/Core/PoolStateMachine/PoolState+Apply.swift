@@ -23,6 +23,7 @@ extension PoolState {
         defer { context.end() }
         if let answered = ledger.answeredRequest(entry, serverTable) { return AppliedOutcome(outcome: answered) }
         let outcome = ledger.answeredKey(entry, at: poolTime) ?? perform(entry)
+        ReleasedDisk.follow(&self)
         ledger.keep(outcome, of: entry, serverTable, at: poolTime)
         return AppliedOutcome(outcome: outcome)
     }

@@ -57,12 +57,23 @@ extension VolumeDocument {
             machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
         madeWith = volume.madeWith.flatMap { state.machine($0)?.name.text }
+        formerUse = volume.formerUse.map { FormerUseDocument($0, state) }
         bytes = volume.export?.format != nil && volume.wasReady ? volume.fileBytes : nil
         export = volume.export.map {
             ExportDocument(
                 task: $0.task.number, vm: state.machine($0.machine)?.name.text, format: $0.format?.rawValue, device: $0.device,
                 time: APITime(milliseconds: volume.createdAt.milliseconds))
         }
+    }
+}
+
+extension FormerUseDocument {
+    package init(_ use: FormerUse, _ state: PoolView) {
+        self.init()
+        guard state.visibility.sees(owner: use.owners.owner, group: use.owners.group) else { return }
+        vm = use.name.text
+        owner = use.owners.owner.flatMap { state.ownerName($0) }
+        group = use.owners.group.flatMap { state.groups[$0]?.name.text }
     }
 }
 

@@ -95,7 +95,9 @@ export const TemplateDialog = ({ machines, onCreated, onClose }) => html`
       onCreated?.();
     }}>
     <p>The pool copies its disks. New machines can then begin as copies of them.</p>
-    ${machines.length > 1 && html`<${Field} label="Machine" name="machine" options=${machines.map((machine) => machine.name)} />`}
+    ${machines.length > 1 && html`
+      <${Field} label="Machine" name="machine" required options=${[["", "Choose one"], ...machines.map((machine) => machine.name)]} />
+    `}
     <${Field} label="Name of the template" name="name" required data-focus />
     <${Field} label="Description" name="about" />
     <${GroupField} />

@@ -2,6 +2,7 @@
 import { html, useState } from "../base/preact.js";
 import { change, changeAtOnce } from "../base/actions.js";
 import { Problem, get, part, request } from "../base/api.js";
+import { diskCaution, diskChoice } from "../base/disks.js";
 import { useSession } from "../base/session.js";
 import { size } from "../base/words.js";
 import { Button, Card, IconButton } from "../components/basics.js";
@@ -34,16 +35,18 @@ const NEW = "new";
  *   placeholder: string }} props
  */
 function PathField({ label, volumes, otherLabel, newLabel, newName, group, placeholder }) {
-  const [chosen, setChosen] = useState(volumes[0]?.path ?? (newLabel ? NEW : ""));
+  // A disk or a private ISO file may have the data of other people, so only an approved file is proposed.
+  const [chosen, setChosen] = useState(newLabel ? NEW : (volumes.find((volume) => volume.approved)?.path ?? ""));
   const isNew = newLabel && chosen === NEW;
   // Somebody else may take the chosen file meanwhile.
   const path = volumes.some((volume) => volume.path === chosen) ? chosen : "";
-  const files = volumes.map((volume) => [volume.path, `${volume.name}, ${size(volume.sizeMiB)}`]);
+  const files = volumes.map((volume) => [volume.path, diskChoice(volume)]);
   return html`
     ${(volumes.length > 0 || newLabel) && html`
       <${Field}
         label=${label}
         value=${isNew ? NEW : path}
+        help=${diskCaution(volumes.find((volume) => volume.path === path))}
         data-focus
         options=${[...(newLabel ? [[NEW, newLabel]] : []), ...files, ["", otherLabel]]}
         onChange=${(event) => setChosen(event.target.value)}
@@ -165,7 +168,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
     return html`
       <${FormDialog} title="Add a CD drive" action="Add" onClose=${onClose} onSubmit=${add}>
         ${isHVM && machine.server && html`<p>The machine is on. Its guest may see the drive only after a reboot.</p>`}
-        <${Field} label="ISO file" name="path" data-focus options=${[...files, ["", "None: the drive stays empty"]]} />
+        <${Field} label="ISO file" name="path" data-focus options=${[["", "None: the drive stays empty"], ...files]} />
         <${Field}
           label="Device in the guest"
           name="device"

@@ -29,7 +29,7 @@ function AttachDialog({ machine, onClose }) {
   const { value, problem } = useNetworks();
   const [chosen, setChosen] = useState("");
   const networks = usable(value, session, machine.group);
-  const network = networks.find(({ name }) => name === chosen) ?? networks[0];
+  const network = networks.find(({ name }) => name === chosen) ?? (networks.length === 1 ? networks[0] : undefined);
   const submit = (/** @type {Form} */ form) => {
     const settings = { ...addressWish(form.get("address"), form.get("gateway")), trusted: form.has("trusted") };
     const body = { interface: `bridge=${network.name}`, settings };
@@ -39,13 +39,13 @@ function AttachDialog({ machine, onClose }) {
     <${FormDialog} title="Attach a network interface" action="Attach" isDisabled=${!network} onClose=${onClose} onSubmit=${submit}>
       <${Field}
         label="Network"
-        options=${networks.map(networkOption)}
-        value=${network?.name}
+        options=${[...(network ? [] : [["", "Choose one"]]), ...networks.map(networkOption)]}
+        value=${network?.name ?? ""}
         data-focus
         onChange=${(event) => setChosen(event.target.value)}
       />
       <${ProblemBox} problem=${problem} />
-      <${Notes} notes=${value && !network && [`${machine.name} may use no network. An administrator can let its group use one.`]} />
+      <${Notes} notes=${value && !networks.length && [`${machine.name} may use no network. An administrator can let its group use one.`]} />
       <${AddressFields} network=${network} bind=${(name) => ({ name })} />
       ${mayAct(session, "administrator") && html`<${Trusted} checked=${false} />`}
     <//>
@@ -119,7 +119,7 @@ function MoveDialog({ machine, entry, position, onClose }) {
       onSubmit=${submit}>
       ${obstacle ? html`<${Notes} notes=${[obstacle]} />` : html`
         <p>The interface leaves ${entry.bridge}, and keeps its MAC address. It gets its IP addresses as a new interface does.</p>
-        <${Field} label="Network" name="network" options=${networks.map(networkOption)} data-focus />
+        <${Field} label="Network" name="network" required options=${[["", "Choose one"], ...networks.map(networkOption)]} data-focus />
       `}
       <${ProblemBox} problem=${problem} />
     <//>

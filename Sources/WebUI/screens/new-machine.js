@@ -6,6 +6,7 @@ import { usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { size, withRemedy } from "../base/words.js";
+import { diskCaution, diskChoice } from "../base/disks.js";
 import { Card, Empty, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { CloudInitFields, NO_NETWORK, NetworkFields } from "../components/guest-fields.js";
@@ -84,13 +85,14 @@ const ConfigSource = ({ values, change }) => html`
 /** @param {Editing & { way: Way, origin: Origin, view: PoolView }} props */
 function DiskFields({ way, origin, view, values, change }) {
   const free = view.list("volumes").filter(({ kind, status, machines }) => kind === "disk" && status === "ready" && !machines.length);
-  const disks = free.map(({ name, sizeMiB }) => [name, `${name} (${size(sizeMiB)})`]);
+  const disks = free.map((volume) => [volume.name, diskChoice(volume)]);
   const isTaken = values.volume && values.volume !== NONE && !free.some(({ name }) => name === values.volume);
   return html`
     ${way === "iso" && html`
       <${Field}
         label="Disk"
         options=${[["", "A new disk"], ...disks, ...(isTaken ? [values.volume] : []), [NONE, "None"]]}
+        help=${diskCaution(free.find(({ name }) => name === values.volume))}
         ...${bound(values, change, "volume")}
       />
     `}

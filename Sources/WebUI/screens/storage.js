@@ -1,6 +1,7 @@
 // Repositories, disks, ISO files and templates.
 import { html, useRef, useState } from "../base/preact.js";
 import { Problem, get, getAll, part, request } from "../base/api.js";
+import { formerUse } from "../base/disks.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
@@ -87,7 +88,7 @@ const Used = ({ volume }) => html`
     </a>
   `)}
   ${volume.template && `template ${volume.template}`}
-  ${!volume.machines.length && !volume.template && "–"}
+  ${!volume.machines.length && !volume.template && (formerUse(volume) || "–")}
 `;
 
 /** @param {API.Volume} volume */

@@ -72,7 +72,8 @@ def test_a_second_disk(tab, pool):
     before = disks.locator("li").count()
 
     page.get_by_role("button", name="Attach").first.click()
-    expect(dialog.get_by_label("Disk", exact=True)).to_have_value(re.compile(r"/spare\b"))
+    expect(dialog.get_by_label("Disk", exact=True)).to_have_value("new")
+    dialog.get_by_label("Disk", exact=True).select_option(dialog.locator("option", has_text="spare,").get_attribute("value"))
     device = dialog.get_by_label("Device in the guest").input_value()
     dialog.get_by_role("button", name="Attach").click()
     expect(dialog).to_have_count(0)
@@ -91,6 +92,9 @@ def test_a_second_disk(tab, pool):
     page.get_by_role("button", name=f"Detach {device}").click()
     dialog.get_by_role("button", name="Detach").click()
     expect(disks.locator("li")).to_have_count(before)
+    page.get_by_role("button", name="Attach").first.click()
+    expect(dialog.locator("option", has_text="spare,")).to_contain_text("formerly win2003")
+    dialog.get_by_role("button", name="Cancel").click()
     pool.run("disk", "rm", "spare")
     screen.check()
 

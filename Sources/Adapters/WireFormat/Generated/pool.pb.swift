@@ -9674,6 +9674,15 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     set {_uniqueStorage()._fileBytes = newValue}
   }
 
+  var formerUse: WireFormerUse {
+    get {_storage._formerUse ?? WireFormerUse()}
+    set {_uniqueStorage()._formerUse = newValue}
+  }
+  /// Returns true if `formerUse` has been explicitly set.
+  var hasFormerUse: Bool {_storage._formerUse != nil}
+  /// Clears the value of `formerUse`. Subsequent reads from it will return its default value.
+  mutating func clearFormerUse() {_uniqueStorage()._formerUse = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The numbers are those of tasks.
@@ -9691,6 +9700,31 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireFormerUse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machine: UInt64 = 0
+
+  var name: String = String()
+
+  var owners: WireOwners {
+    get {_owners ?? WireOwners()}
+    set {_owners = newValue}
+  }
+  /// Returns true if `owners` has been explicitly set.
+  var hasOwners: Bool {self._owners != nil}
+  /// Clears the value of `owners`. Subsequent reads from it will return its default value.
+  mutating func clearOwners() {self._owners = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _owners: WireOwners? = nil
 }
 
 nonisolated struct WireNewSnapshot: Sendable {
@@ -27862,7 +27896,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{2}^\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{4}\u{7}former_use\0\u{2}W\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -27885,6 +27919,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _wasReady: Bool = false
     var _isRaw: Bool = false
     var _fileBytes: Int64 = 0
+    var _formerUse: WireFormerUse? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -27915,6 +27950,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _wasReady = source._wasReady
       _isRaw = source._isRaw
       _fileBytes = source._fileBytes
+      _formerUse = source._formerUse
     }
   }
 
@@ -27996,6 +28032,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._wasReady) }()
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
         case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._fileBytes) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._formerUse) }()
         case 245: try {
           var v: UInt64?
           try decoder.decodeSingularUInt64Field(value: &v)
@@ -28094,6 +28131,9 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._fileBytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._fileBytes, fieldNumber: 23)
       }
+      try { if let v = _storage._formerUse {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
       try { if case .moving(let v)? = _storage._state {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 245)
       } }()
@@ -28129,10 +28169,55 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._wasReady != rhs_storage._wasReady {return false}
         if _storage._isRaw != rhs_storage._isRaw {return false}
         if _storage._fileBytes != rhs_storage._fileBytes {return false}
+        if _storage._formerUse != rhs_storage._formerUse {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FormerUse"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}name\0\u{1}owners\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.machine != 0 {
+      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try { if let v = self._owners {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireFormerUse, rhs: WireFormerUse) -> Bool {
+    if lhs.machine != rhs.machine {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs._owners != rhs._owners {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

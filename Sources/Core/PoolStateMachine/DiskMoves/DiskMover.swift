@@ -139,6 +139,7 @@ private struct DiskSwitch {
             new.owner = old.owner
             new.group = old.group
             new.madeWith = old.madeWith
+            new.formerUse = old.formerUse
             new.digest = old.digest
             new.state = newState
             new.wasReady = true

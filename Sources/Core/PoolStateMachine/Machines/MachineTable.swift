@@ -41,6 +41,8 @@ package struct MachineTable: Sendable {
     var lastAddress: UInt64 = 0
     /// The machines with a saved change that the present entry has stored. Empty between two entries (`NextStartKeeper`).
     var touchedWithNextStart: Set<VirtualMachineID> = []
+    /// Empty between two entries.
+    var releasedDisks: [ReleasedDisk] = []
 
     /// The parts of the pool's limits that the machines of one tenant use.
     struct Usage: Equatable {
@@ -114,6 +116,7 @@ package struct MachineTable: Sendable {
             preconditionFailure("virtual machine \(machine.id) does not exist")
         }
         if machine.nextStart != nil { touchedWithNextStart.insert(machine.id) }
+        releasedDisks += ReleasedDisk.all(of: former, keeping: machine.requirements.disks)
         configurationBytes += machine.textBytes - former.textBytes
         if former.owner != machine.owner || former.group != machine.group {
             account(for: former, -1)
@@ -141,6 +144,7 @@ package struct MachineTable: Sendable {
     }
 
     mutating func delete(_ id: VirtualMachineID) {
+        if let machine = self[id] { releasedDisks += ReleasedDisk.all(of: machine, keeping: []) }
         addresses.replace(self[id]?.reserved.heldAddresses ?? [], by: [], of: id)
         remove(id)
         claims.set([], of: id)

@@ -21,6 +21,7 @@ package struct VolumeDocument: PageElement {
     package var export: ExportDocument?
     package var bytes: Int64?
     package var madeWith: String?
+    package var formerUse: FormerUseDocument?
 
     package static let listKey = "volumes"
     package static let schema = SchemaNotes(
@@ -54,6 +55,7 @@ package struct VolumeDocument: PageElement {
             Field(
                 "madeWith", .machineName,
                 "The name of the virtual machine that it was made with. It is deleted with the disks of that machine."),
+            Field("formerUse", "The last machine that could write to the disk, and has given it up; absent if the pool knows none."),
         ])
 
     package init(
@@ -276,4 +278,20 @@ package enum ResumableUpload {
     /// The number of bytes that have arrived. A PATCH request must name the same number.
     package static let offsetHeader = "Upload-Offset"
     package static let lengthHeader = "Upload-Length"
+}
+
+package struct FormerUseDocument: APIObject {
+    package var vm: String?
+    package var owner: String?
+    package var group: String?
+
+    package static let schema = SchemaNotes(
+        "FormerUse", "A virtual machine whose data may still be on a disk. It has no fields if you may not see that machine.",
+        [
+            Field("vm", .machineName, "The name that the machine had."),
+            Field("owner", .accountName, "The account that it belonged to; absent if there is none any more."),
+            Field("group", .groupName, "The group that shared it; absent if there is none any more."),
+        ])
+
+    package init() {}
 }

@@ -89,7 +89,10 @@ package enum VolumeText {
     }
 
     private static func users(of volume: VolumeDocument) -> [String] {
-        volume.machines + (volume.template.map { ["template \($0)"] } ?? [])
+        let present = volume.machines + (volume.template.map { ["template \($0)"] } ?? [])
+        guard present.isEmpty, let use = volume.formerUse else { return present }
+        let owners = [use.owner.map { "owner \($0)" }, use.group.map { "group \($0)" }].compactMap(\.self).joined(separator: ", ")
+        return ["formerly \(use.vm ?? "another machine")" + (owners.isEmpty ? "" : " (\(owners))")]
     }
 
     private static func words(_ member: PackageMemberDocument) -> String {

@@ -136,7 +136,10 @@ struct LiveSurroundings: Equatable, Sendable {
     init(_ state: PoolView) {
         self.init(withoutOwners: state)
         for owner in state.storedMachines.compactMap(\.machine.owner) { add(owner, state) }
-        for owner in state.volumes.compactMap(\.owner) { add(owner, state) }
+        for volume in state.volumes {
+            if let owner = volume.owner { add(owner, state) }
+            if let owner = volume.formerUse?.owners.owner { add(owner, state) }
+        }
     }
 
     /// Takes little time, because it looks at no machine.

@@ -11,7 +11,7 @@ extension PoolDiff {
         "id", "status", "task", "capacityMiB", "freeMiB", "canClone", "servers", "volumeCount", "allocatedMiB", "binMiB",
     ]
     private static let foreignVolumeFields: Set = [
-        "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith",
+        "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith", "formerUse",
     ]
     private static let foreignTemplateFields: Set = ["id", "task", "status", "cause", "disks"]
 
