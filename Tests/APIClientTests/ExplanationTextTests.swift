@@ -34,23 +34,6 @@ struct ExplanationTextTests {
                 == "web01 cannot migrate to the requested server, for the reason in the table. Choose beta.")
     }
 
-    @Test("a migration warns of the soft rules that its target breaks, and not of those of other servers")
-    func brokenRules() {
-        let broken = [BrokenRuleDocument(rule: "apart", message: "beta does not satisfy the soft rule \"apart\".")]
-        let servers = [
-            ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil, brokenRules: broken),
-            ServerExplanationDocument(server: "gamma", score: 1, shares: nil, refusal: nil),
-        ]
-        func warnings(to target: String) -> [String] {
-            ExplanationText.warnings(
-                of: MigrationCheckDocument(
-                    machine: "web01", from: "alpha", chosen: target, isLive: true, blockedReason: nil, servers: servers))
-        }
-
-        #expect(warnings(to: "beta") == ["Warning for the migration of web01: beta does not satisfy the soft rule \"apart\"."])
-        #expect(warnings(to: "gamma").isEmpty)
-    }
-
     @Test("if a start would be refused, the explanation says so first, and names no server for scripts")
     func refusedStart() {
         var explanation = ExplanationDocument(machine: "web01", chosen: "beta", servers: [])

@@ -58,21 +58,4 @@ struct HistoryTextTests {
                 && !lines.contains { $0.hasSuffix("k26=v") })
         #expect(lines.last == "allows             stop, pause")
     }
-
-    @Test("a suspension warns only if the memory does not go to shared storage")
-    func warnsOfSuspend() {
-        let needs = RequirementsDocument(
-            domainType: "pv", memoryMiB: 1_024, virtualCPUs: 2, interfaces: [], diskPaths: [], newImageMiB: 0, maximumMemoryMiB: 1_024,
-            maximumVirtualCPUs: 2, onPowerOff: "destroy", onReboot: "restart", onCrash: "preserve")
-        let warnings = ["/OVS", nil].map { root in
-            MachineText.warningOfSuspend(
-                MachineDocument(
-                    name: "web01", id: 2, uuid: "u", status: "Running", cause: nil, intent: "running", server: "alpha", epoch: 1,
-                    requirements: needs, preferredServers: [], tagCount: 0, task: nil, configuration: nil, operations: ["suspend"],
-                    suspendsTo: SavedStateDocument(server: "alpha", sharedRoot: root)))
-        }
-
-        #expect(warnings[0] == nil)
-        #expect(warnings[1]?.contains("suspended to the local disk of server alpha") == true)
-    }
 }

@@ -60,12 +60,6 @@ struct ServerTextTests {
         #expect(text(blockedReason: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
     }
 
-    @Test("a pool of fewer than three servers gets a warning")
-    func warnsOfFewServers() {
-        #expect(ServerText.warning(ofServersLeft: 3) == nil)
-        #expect(ServerText.warning(ofServersLeft: 2)?.contains("only 2 servers") == true)
-    }
-
     @Test("a slow disk is something to do")
     func warnsOfSlowDisk() {
         let slow = ServerText.properties(of: Self.server(slowWrite: 600)).text(in: TextStyle())

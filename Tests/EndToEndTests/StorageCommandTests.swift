@@ -80,7 +80,7 @@ struct StorageCommandTests {
         #expect(created == "Disk \"data\" is ready (1 GiB in repository \"main\").\n")
         #expect(attached.hasPrefix("The disk was attached to worker. The machine now has these disks:\n"), "\(attached)")
         #expect(attached.contains(#/xvda .*\/disks\/data.img/#), "\(attached)")
-        #expect(detached.errors.contains("`ovm vm disk attach worker 'data,raw,xvda,w'`"), "\(detached.errors)")
+        #expect(detached.errors.contains("`ovm vm disk attach worker data,raw,xvda,w`"), "\(detached.errors)")
         #expect(resized == "The size of disk \"data\" is now 2 GiB.\n")
         #expect(cloned.hasPrefix("Disk \"data2\" is ready (2 GiB"), "\(cloned)")
         #expect(shrunk.isOneSentenceOfEach && used.isOneSentenceOfEach, "\(shrunk.errors)\(used.errors)")

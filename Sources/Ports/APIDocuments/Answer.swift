@@ -3,6 +3,7 @@ package struct ResponseMeta: APIObject {
     package var term: UInt64
     package var index: UInt64
     package var servers: UInt64?
+    package var warnings: [FindingDocument]?
 
     package static let schema = SchemaNotes(
         "Meta", "The pool state in the answer.",
@@ -13,6 +14,7 @@ package struct ResponseMeta: APIObject {
             Field(
                 "servers",
                 "The log index at which a server last joined or was removed. A client with an older list of servers reads the list again."),
+            Field("warnings", "The consequences of a change that its sender may not expect. Show all of them. Absent if there are none."),
         ])
 
     package init(master: String?, term: UInt64, index: UInt64, servers: UInt64? = nil) {

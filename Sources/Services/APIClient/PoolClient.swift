@@ -13,7 +13,7 @@ package struct PoolClient: Sendable {
     package var reason: String?
     /// Accepts the state of one server if there is no Server Pool Master, and receives its age; nil to get only the newest state.
     package var onOlderState: (@Sendable (OlderState) -> Void)?
-    /// Receives a warning, for example that a start has taken away the room for one failure.
+    /// Receives each warning in the answer to a change, for example that a start has taken away the room for one failure.
     package var onWarning: (@Sendable (FindingDocument) -> Void)?
 
     package init(_ query: FailoverClient, reason: String? = nil) {
@@ -98,7 +98,15 @@ package struct PoolClient: Sendable {
             : ClientRequest(method, target, body: body, isRepeatable: true)
         if isRead { request.onOlderState = onOlderState }
         let response = try await query.send(request)
+        if operation.kind == .write, let onWarning {
+            for warning in try Self.decodeWritten(Envelope.self, from: response).meta?.warnings ?? [] { onWarning(warning) }
+        }
         return (isRead ? try Self.decode(Document.self, from: response) : try Self.decodeWritten(Document.self, from: response), response)
+    }
+
+    /// The part that all answers share.
+    private struct Envelope: Decodable {
+        let meta: ResponseMeta?
     }
 
     static func encode(_ document: some Encodable) throws(ClientError) -> Data {

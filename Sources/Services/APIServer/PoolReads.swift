@@ -11,7 +11,7 @@ typealias View<Document> = @Sendable (PoolView, AnswerContext) throws(APIRefusal
 /// The result of a view, with the state that it reflects.
 struct Reading<Document: Sendable>: Sendable {
     let document: Document
-    let meta: ResponseMeta
+    var meta: ResponseMeta
     let age: Duration?
     /// The version of the request's object; nil if the object has none.
     let version: LogIndex?

@@ -14,8 +14,7 @@ struct Written: Sendable {
     let index: LogIndex
     /// The objects that the writer saw before.
     let visibility: Visibility
-    /// The warning that the command has taken away the room for one failure.
-    var warning: Message?
+    let warnings: [Message]
 }
 
 /// Proposes the commands of requests, and reads the state after them.
@@ -61,17 +60,19 @@ final class PoolWrites: Sendable {
             command: command, principal: principal, proposedAt: clock.now().wall, reason: try request.reason(), idempotency: key,
             expected: expected)
         let caller = request.reader?.caller
-        var warning: Message?
+        var warnings: [Message] = []
         if let caller {
             try await admit(entry, by: caller, seenBy: visibility)
-            warning = try await admission.check(entry, by: caller, seenBy: visibility)
+            if let warning = try await admission.check(entry, by: caller, seenBy: visibility) { warnings.append(warning) }
         }
+        let review = WriteWarnings.concern(command) ? await peek(seenBy: visibility, { WriteWarnings(command, before: $0) }) : nil
         let written = await pool.write(command, principal: principal, reason: entry.reason, idempotency: key, expected: entry.expected)
         switch written.answer {
         case .outcome(.done(let result), let index):
             request.commits.noteCommit()
             await audit.recordChange(command, by: principal, at: index, request, in: pool)
-            return Written(result: result, index: index, visibility: visibility, warning: warning)
+            if let review, let found = await peek(seenBy: visibility, { review.all(at: index, after: $0) }) { warnings += found }
+            return Written(result: result, index: index, visibility: visibility, warnings: warnings)
         case .outcome(.refused(let refusal), _) where [.requestOfEndedSession, .resultForgotten].contains(refusal.message):
             // The pool has refused only this copy of the command. It no longer knows whether it has applied an earlier one.
             audit.recordUnknownOutcome(of: command, by: principal, request)
@@ -84,6 +85,12 @@ final class PoolWrites: Sendable {
             audit.recordUnknownOutcome(of: command, by: principal, request)
             throw .outcomeUnknown(cause.words)
         }
+    }
+
+    /// Reads this server's state for a warning. A failure must not fail the write.
+    private func peek<Value: Sendable>(seenBy visibility: Visibility, _ view: @escaping @Sendable (PoolView) -> Value) async -> Value? {
+        guard case .value(let value, _) = await pool.read(.stale, seenBy: visibility, { state, _ in view(state) }) else { return nil }
+        return value
     }
 
     /// Writes a command that repeats values of an object, without undoing a change that somebody makes at the same time.
@@ -167,12 +174,15 @@ final class PoolWrites: Sendable {
     func lookAfter<Document: Sendable>(
         _ written: Written, about subject: APISubject? = nil, _ view: @escaping View<Document>
     ) async throws(APIRefusal) -> Reading<Document> {
+        var read: Reading<Document>
         do throws(APIRefusal) {
-            return try await reads.look(.stale, seenBy: written.visibility, about: subject, view)
+            read = try await reads.look(.stale, seenBy: written.visibility, about: subject, view)
         } catch {
             guard error.problem.kind == .notFound else { throw error }
-            return try await lookBack(written, about: subject, view)
+            read = try await lookBack(written, about: subject, view)
         }
+        if !written.warnings.isEmpty { read.meta.warnings = written.warnings.map { FindingDocument($0) } }
+        return read
     }
 
     private func lookBack<Document: Sendable>(

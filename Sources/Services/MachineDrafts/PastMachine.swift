@@ -46,6 +46,9 @@ package struct PastMachine: Sendable {
         return document
     }
 
+    /// The warnings for a rollback or a clone.
+    package var warnings: [Message] { missingPaths.map { Message.snapshotLacksFile(path: $0) } }
+
     /// The read-only disks that were in a repository and are gone, normalized. They must not prevent a rollback.
     private var missingPaths: [String] {
         let kept = Set((present.requirements.diskPaths + snapshot.disks.map(\.path)).map(StoragePath.normalized))

@@ -39,7 +39,7 @@ const MAIN_ACTIONS = ["resume", "unpause", "start", "stop"];
  */
 export const mainAction = (machine) => MAIN_ACTIONS.find((action) => allows(machine, action));
 
-/** @typedef {{ word: string, isWaiting?: boolean, index?: number, task?: number, problem?: Problem, warning?: API.Finding }} Asked */
+/** @typedef {{ word: string, isWaiting?: boolean, index?: number, task?: number, problem?: Problem }} Asked */
 
 /** @type {Map<number, Asked>} */
 const requests = new Map();
@@ -68,7 +68,7 @@ export function dismiss(machine) {
 /** The requests that the pool has refused or not answered. They have no task that would report their failure. */
 export const refusedRequests = () =>
   [...requests]
-    .filter(([id, { problem, task }]) => problem && problem.type !== "warning" && !task && now.machines.has(id))
+    .filter(([id, { problem, task }]) => problem && !task && now.machines.has(id))
     .map(([id, { word, problem }]) => ({ machine: now.machines.get(id), word, problem, dismiss: () => set(id, null) }));
 
 export function useRequests() {
@@ -119,13 +119,13 @@ export async function change(machine, word, send) {
 /**
  * Sends any request about a machine, and shows its progress there.
  * @param {API.Machine} machine @param {string} word
- * @param {() => Promise<{ meta: API.Meta, task?: number | { id: number }, warning?: API.Finding }>} send
+ * @param {() => Promise<{ meta: API.Meta, task?: number | { id: number } }>} send
  */
 export async function ask(machine, word, send) {
   set(machine.id, { word, isWaiting: true });
   try {
-    const { meta, task, warning } = await send();
-    set(machine.id, { word, warning, isWaiting: true, index: meta.index, task: typeof task === "object" ? task.id : undefined });
+    const { meta, task } = await send();
+    set(machine.id, { word, isWaiting: true, index: meta.index, task: typeof task === "object" ? task.id : undefined });
     settle();
   } catch (error) {
     const problem = error instanceof Problem ? error : new Problem({ detail: String(error) });
@@ -148,8 +148,7 @@ function settle() {
     } else if (asked.isWaiting) {
       set(id, asked.task ? { ...asked, isWaiting: false } : null);
     } else if (task && task.status !== "running" && task.status !== "waiting") {
-      const { word, warning } = asked;
-      set(id, warning ? { word, problem: new Problem({ type: "warning", detail: warning.cause, remedy: warning.remedy }) } : null);
+      set(id, null);
     }
   }
 }

@@ -29,6 +29,12 @@ const outcomeUnknown = () =>
     remedy: { text: "Check the result when the connection is back." },
   });
 
+/**
+ * These functions get the warnings of each answer that has some.
+ * @type {Set<(warnings: API.Finding[]) => void>}
+ */
+export const warningListeners = new Set();
+
 /** @type {string | undefined} */
 let givenReason;
 
@@ -82,6 +88,7 @@ export async function request(method, path, { body, query, reason = givenReason,
   const document = isJSON ? JSON.parse(text) : text;
   if (!answer.ok)
     throw new Problem(isJSON ? document : { title: answer.statusText, detail: document, status: answer.status });
+  if (document?.meta?.warnings) for (const listener of warningListeners) listener(document.meta.warnings);
   return document;
 }
 

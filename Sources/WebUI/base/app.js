@@ -15,6 +15,7 @@ import { Question } from "../components/confirmation.js";
 import { DiscardQuestion } from "../components/dialog.js";
 import { Layout } from "../components/layout.js";
 import { Palette } from "../components/palette.js";
+import { Warnings, useWarnings } from "../components/warnings.js";
 import { Work } from "../components/work.js";
 import { EXTRAS, screenAt } from "../screens/all.js";
 import { LicencesScreen } from "../screens/licences.js";
@@ -65,6 +66,7 @@ function Screens({ onLogOut }) {
   const extras = (EXTRAS.get(Screen) ?? []).filter((kind) => hasStorage || kind === "tasks");
   const { view, problem } = useMoment(Number(route.query.get("at")) || 0, extras);
   useKeys(setPalette);
+  const warnings = useWarnings();
   const { name } = useSession().account;
   useLayoutEffect(() => runUploads(name), [name]);
   const content = html`
@@ -85,6 +87,7 @@ function Screens({ onLogOut }) {
         <${Layout} openPalette=${setPalette} onLogOut=${() => unlessTyped(() => onLogOut().catch(setRefusal))}>
           <${ProblemBox} problem=${refusal} title="You are still logged in" onDismiss=${() => setRefusal(null)} />
           <${ProblemBox} problem=${problem} />
+          <${Warnings} ...${warnings} />
           ${content}
         <//>
       `}

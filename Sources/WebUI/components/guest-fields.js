@@ -127,7 +127,8 @@ const creationNotes = new Map();
 
 /** @template {API.MachineCreated} Created @param {Created} answer */
 export function keepNotes(answer) {
-  if (answer.notes) creationNotes.set(answer.machine.id, answer.notes);
+  const notes = [...(answer.notes ?? []), ...answer.warnings.map(({ message }) => message)];
+  if (notes.length) creationNotes.set(answer.machine.id, notes);
   return answer;
 }
 

@@ -21,7 +21,7 @@ export const attemptOn = (machine, action, options) => attempt(action, [machine.
  * A request without an answer may have been carried out.
  * @param {{ problem?: Problem }} asked
  */
-const failureWord = ({ problem }) => ({ "outcome-unknown": "not confirmed", warning: "gave a warning" })[problem.type] ?? "failed";
+const failureWord = ({ problem }) => (problem?.type === "outcome-unknown" ? "not confirmed" : "failed");
 
 /**
  * The status as the pool reports it, and what was requested meanwhile.

@@ -86,4 +86,32 @@ struct MigrationRouteTests {
         #expect([nobody.status, fast.status, unknown.status, off.status] == [404, 400, 404, 409], "\(fast.text)")
         #expect(off.problem?.code == Message.cannotMigrateInStatus.code && off.problem?.arguments?["status"] == "PoweredOff")
     }
+
+    @Test("a migration warns of the soft rule that its target breaks, and of the pause")
+    func warns() async throws {
+        let (scene, _) = try await Self.running()
+        _ = try await scene.createMachine("web02", preferred: ["beta"])
+        _ = try await scene.send("POST", "/v1/vms/web02/start")
+        let rule = #"{"name": "apart", "kind": "anti-affinity", "strength": "soft", "machines": ["web01", "web02"]}"#
+        _ = try await scene.send("POST", "/v1/rules", rule)
+
+        let begun = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
+
+        #expect(try begun.warningCodes() == [Message.migrationBreaksRule.code, Message.migrationPausesGuest.code])
+    }
+
+    @Test("a suspension warns only if the memory does not go to shared storage", arguments: [true, false])
+    func warnsOfSuspension(isShared: Bool) async throws {
+        let (scene, _) = try await Self.running()
+        let former = Scene.facts(memory: 4_096)
+        let facts = ServerFacts(
+            totalMemory: former.totalMemory, reservedMemory: former.reservedMemory, processors: former.processors, cards: former.cards,
+            bridges: former.bridges, storageRoots: [StorageRoot(path: "/OVS", isShared: isShared, capacity: Mebibytes(100_000))],
+            domainTypes: former.domainTypes, hypervisor: former.hypervisor)
+        await scene.gateway.apply(.serverFacts(server: ServerID(1), session: SessionNumber(1), facts), .server(ServerID(1)))
+
+        let begun = try await scene.send("POST", "/v1/vms/web01/suspend")
+
+        #expect(try begun.warningCodes() == (isShared ? [] : [Message.suspendsToOwnDisk.code]))
+    }
 }

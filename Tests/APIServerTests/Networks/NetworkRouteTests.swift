@@ -189,4 +189,11 @@ import Testing
             ])
         #expect(findings(small: all, large: without).map { [$0.contains("s3"), $0.contains("1500")] } == [[true, true]])
     }
+
+    @Test("a guest without cloud-init must get its address by hand")
+    func warnsOfAddress() async throws {
+        let made = try await scene.send("POST", "/v1/vms", #"{"name": "bare", "template": "base", "noCloudInit": true}"#, as: "ulla")
+
+        #expect(try made.warningCodes().contains(Message.addressNeedsGuest.code), "\(made.text)")
+    }
 }

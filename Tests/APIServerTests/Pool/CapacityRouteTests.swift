@@ -49,7 +49,7 @@ struct CapacityRouteTests {
         let after = try await scene.send("GET", "/v1/pool/room", as: "vera").document(RoomDocument.self)
         let ofUser = try await scene.send("GET", "/v1/pool/room", as: "ulla")
         #expect(before.hasRoom && before.servers.map(\.protectedCount) == [0, 4])
-        #expect(try start.status == 202 && start.document(TaskBegunDocument.self).warning?.code == Message.roomWasTaken.code)
+        #expect(try start.status == 202 && start.warningCodes() == [Message.roomWasTaken.code])
         #expect(!after.mayFail && after.servers.map(\.misfitCount) == [0, 1])
         #expect(try !ofUser.document(RoomDocument.self).hasRoom && !ofUser.text.contains("web"))
     }

@@ -181,6 +181,7 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     answer(page, "Attach", {"Address": "10.0.31.20"})
     row = network.get_by_role("listitem").filter(has_text="1: lab")
     expect(row).to_contain_text("10.0.31.20/24, gateway 10.0.31.1")
+    expect(page.locator(".answer-warnings")).to_contain_text("10.0.31.20")
     expect(firewall).to_contain_text("UDP 53")
     expect(firewall).to_contain_text("All ports are open in edge.")
 

@@ -22,7 +22,8 @@ enum ClientSession {
             guard file.hasCredential else { throw PoolFileError.loggedOut(path: store.path) }
             var client = try PoolClient(
                 file: file, store: store, reason: reason, limits: limits, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
-            client.onWarning = { Console.note(TextTable.printable("Warning: \($0.cause.followed(by: $0.remedy))") + "\n") }
+            let printer = WarningPrinter()
+            client.onWarning = { printer.show($0) }
             do {
                 try await body(client, Console(answers: options.answer.form(isStream: isStream)))
             } catch {
@@ -56,7 +57,7 @@ enum ClientSession {
         }
     }
 
-    /// Runs `body` for a command that can end the protection of machines. It then warns of each protection that has ended meanwhile.
+    /// Runs `body` for a command whose task can end the protection of machines after the answer. It then shows the events about that.
     static func runWatchingProtection(
         _ options: ClientOptions, reason: String?, _ body: (PoolClient, Console) async throws -> Void
     ) async throws {
@@ -77,7 +78,7 @@ enum ClientSession {
     private static func warnOfProtection(since start: APITime, _ client: PoolClient) async {
         do {
             for event in try await client.endsOfProtection(since: start).events {
-                Console.note(TextTable.printable("Warning: \(event.message.followed(by: event.remedy))") + "\n")
+                client.onWarning?(FindingDocument(cause: event.message, code: event.kind, remedy: event.remedy))
             }
         } catch {
             Console.note("The command could not check whether a virtual machine has lost its protection. `ovm vm ls` shows that.\n")

@@ -76,17 +76,14 @@ package struct TaskProgressDocument: APIObject {
 
 package struct TaskBegunDocument: APIObject {
     package var task: TaskDocument
-    package var warning: FindingDocument?
 
     package static let schema = SchemaNotes(
         "TaskBegun", "A new task.",
         [
-            Field("task", "The task. `Location` has its path."),
-            Field("warning", "The warning that the request has taken away the room for one failure; absent if there is none."),
+            Field("task", "The task. `Location` has its path.")
         ])
 
-    package init(task: TaskDocument, warning: FindingDocument? = nil) {
+    package init(task: TaskDocument) {
         self.task = task
-        self.warning = warning
     }
 }

@@ -61,19 +61,6 @@ package enum ExplanationText {
         return "These disks of \(check.machine) go along to repository \(repository): \((check.disks ?? []).joined(separator: ", "))."
     }
 
-    /// The warnings before a migration: the guest is paused, or the target breaks soft rules.
-    package static func warnings(of check: MigrationCheckDocument) -> [String] {
-        // The pool will refuse this migration, and gives the reason itself.
-        guard check.blockedReason == nil else { return [] }
-        let pause = """
-            Warning: \(check.machine) will be paused for the whole migration. \
-            Server \(check.from) does not support live migration of this guest type.
-            """
-        let broken = check.servers.first { $0.server == check.chosen }?.brokenRules ?? []
-        let notes = [check.isLive ? nil : pause, disks(of: check)].compactMap(\.self)
-        return notes + broken.map { "Warning for the migration of \(check.machine): \($0.message)" }
-    }
-
     /// - Parameter mark: the reason in the row of the chosen server.
     private static func table(of servers: [ServerExplanationDocument], chosen: String?, mark: String = "chosen") -> TextTable {
         var table = TextTable([

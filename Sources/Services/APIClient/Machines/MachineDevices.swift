@@ -13,18 +13,6 @@ package struct MachineDevices: Hashable, Sendable {
         let device: String
         /// Nil for an empty drive.
         let path: String?
-        let isCDROM: Bool
-        /// The element itself, which attaches the same disk again.
-        let text: String
-
-        /// Whether it is the first disk of the guest, as far as its name tells.
-        var isSystemDisk: Bool { !isCDROM && ["xvda", "hda", "sda"].contains { device.hasPrefix($0) } }
-
-        /// - Parameter name: the name of its volume, if it is known.
-        func text(named name: String?) -> String {
-            guard let target = name ?? path, text.hasPrefix("format=raw, vdev=\(device), access=rw, target=") else { return text }
-            return "\(target),raw,\(device),w"
-        }
     }
 
     /// In the order of the vm.cfg.
@@ -61,9 +49,7 @@ package struct MachineDevices: Hashable, Sendable {
             let target = disk.target.isEmpty ? "empty" : disk.hostPath ?? disk.target
             return "\(disk.virtualDevice) \(target)\(disk.isCDROM ? ", a CD drive" : "")"
         }
-        elements = zip(settings.disks, settings.devices([])).map { disk, described in
-            Element(device: disk.virtualDevice, path: disk.hostPath, isCDROM: disk.isCDROM, text: described.element)
-        }
+        elements = settings.disks.map { Element(device: $0.virtualDevice, path: $0.hostPath) }
         let needs = machine.requirements.interfaces
         interfaces = settings.interfaces.enumerated().map { index, interface in
             if let known = machine.interfaces?.dropFirst(index).first { return NetworkText.line(of: known) }

@@ -191,15 +191,6 @@ package enum MachineText {
         return "\(migration.to), \(migration.isLive ? "while it runs" : "paused")\(limit)"
     }
 
-    /// The warning before a suspension to a local disk; nil if the memory goes to shared storage.
-    package static func warningOfSuspend(_ machine: MachineDocument) -> String? {
-        guard let savedState = machine.suspendsTo, savedState.sharedRoot == nil else { return nil }
-        return """
-            \(machine.name) will be suspended to the local disk of server \(savedState.server), because no shared storage has enough space. \
-            Only \(savedState.server) can resume \(machine.name).
-            """
-    }
-
     /// The warning before a viewer waits for the display of a machine that has no domain; nil if it has one.
     package static func warning(beforeDisplayOf machine: MachineDocument) -> String? {
         guard machine.server == nil else { return nil }

@@ -54,13 +54,7 @@ extension PoolClient {
         try await call(API.deleteMachine, name, query: ["disks": withDisks ? "true" : nil])
     }
 
-    package func startMachine(_ name: String) async throws(ClientError) -> TaskDocument { task(of: try await call(API.startMachine, name)) }
-
-    /// Reports the warning of an answer, and returns its task.
-    package func task(of begun: TaskBegunDocument) -> TaskDocument {
-        if let warning = begun.warning { onWarning?(warning) }
-        return begun.task
-    }
+    package func startMachine(_ name: String) async throws(ClientError) -> TaskDocument { try await call(API.startMachine, name).task }
 
     /// - Parameters:
     ///   - force: destroys the domain without asking the guest, unless there is a timeout.
@@ -81,7 +75,7 @@ extension PoolClient {
     package func suspendMachine(_ name: String) async throws(ClientError) -> TaskDocument { try await call(API.suspendMachine, name).task }
 
     package func resumeMachine(_ name: String) async throws(ClientError) -> TaskDocument {
-        task(of: try await call(API.resumeMachine, name))
+        try await call(API.resumeMachine, name).task
     }
 
     /// - Parameters:

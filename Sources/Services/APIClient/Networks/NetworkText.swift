@@ -103,8 +103,7 @@ package enum NetworkText {
     package static func arrival(of machine: MachineDocument) -> String {
         var lines: [String] = []
         if let addresses = machine.addresses {
-            let advice = machine.cloudInit == nil ? " The machine has no cloud-init settings, so set it in the guest by hand." : ""
-            lines.append("Its address is \(addresses.joined(separator: " and ")).\(advice)")
+            lines.append("Its address is \(addresses.joined(separator: " and ")).")
             if let login = login(to: machine) { lines.append("When it has booted, log in with: \(login)") }
         } else if let user = machine.sshUser, machine.interfaces?.isEmpty == false {
             lines.append("It asks for an address by DHCP. `ovm vm ls` shows that address. Then log in with: ssh \(user)@ADDRESS")

@@ -54,35 +54,6 @@ package enum PoolText {
         return paths.isEmpty ? ["none"] : paths
     }
 
-    /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
-    package static func warning(ofAllowed path: String, on servers: [ServerDocument], _ repositories: [RepositoryDocument]) -> String? {
-        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
-        func overlaps(_ folder: String) -> Bool { StoragePath.isAt(path, orBelow: folder) || StoragePath.isBelow(folder, path) }
-        guard !roots.contains(where: overlaps) else { return nil }
-        // Placement accepts only the volumes of such a repository. All other files must be below a storage root.
-        if let repository = repositories.first(where: { overlaps($0.location) }) {
-            return TextTable.printable(
-                """
-                The path \(path) overlaps repository "\(repository.name)". Virtual machines can use only the disks and ISO files of that \
-                repository, not other files in its folder. To make a disk from a file, run `ovm disk import FILE`.
-                """)
-        }
-        return """
-            No server has storage at \(TextTable.printable(path)). Virtual machines with disks there cannot start. To see the storage of a \
-            server, run `ovm server show NAME`.
-            """
-    }
-
-    /// The warning for a path that was taken from the list, but is inside a folder that is still in the list.
-    package static func warning(ofDisallowed path: String, in settings: PoolSettingsDocument) -> String? {
-        guard let folder = settings.allowedDiskPaths?.first(where: { StoragePath.isBelow(path, $0) }) else { return nil }
-        return TextTable.printable(
-            """
-            Users can still use \(path), because it is inside the allowed folder \(folder). To disallow that folder too, run \
-            `ovm pool set --disallow-disk-path \(folder.shellWord)`.
-            """)
-    }
-
     /// The master as a row; no row if the master is unknown.
     package static func table(of answered: MasterDocument) -> TextTable {
         var table = TextTable([

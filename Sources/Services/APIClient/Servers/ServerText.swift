@@ -73,15 +73,6 @@ package enum ServerText {
         return list
     }
 
-    /// The warning after a removal that leaves too few servers to survive the loss of one; nil if there are enough.
-    package static func warning(ofServersLeft count: Int) -> String? {
-        guard count < 3 else { return nil }
-        return """
-            The pool now has only \(QuantityText.count(count, "server")). If a server goes down, the pool will accept no changes. \
-            To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
-            """
-    }
-
     /// The free memory. It is negative if more memory is reserved than the server has.
     package static func free(on server: ServerDocument) -> String {
         guard let missing = server.overcommittedMiB else { return QuantityText.memory(mebibytes: server.free.memoryMiB) }

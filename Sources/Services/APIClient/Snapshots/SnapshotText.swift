@@ -34,16 +34,6 @@ package enum SnapshotText {
     }
 
     package static func expiry(of snapshot: SnapshotDocument) -> String { snapshot.expiresAt.map(QuantityText.time) ?? "never" }
-
-    /// The warning before a snapshot whose disks must be copied. Nil if all of them can be cloned.
-    package static func fullCopy(of volumes: [VolumeDocument], in repositories: [RepositoryDocument]) -> String? {
-        let slow = volumes.filter { volume in
-            volume.kind == "disk" && repositories.contains { $0.name == volume.repository && $0.canClone == false }
-        }
-        guard let first = slow.first else { return nil }
-        let size = QuantityText.memory(mebibytes: slow.reduce(0) { $0 + $1.sizeMiB })
-        return "Repository \"\(first.repository)\" cannot clone, so the snapshot is a full copy of up to \(size)."
-    }
 }
 
 extension SnapshotDocument: NamedDocument {

@@ -43,23 +43,15 @@ extension PoolClient {
     ///   - force: removes the disk even if the guest still uses it.
     package func detach(_ disk: String, from machine: String, force: Bool) async throws(ClientError) -> DiskChange {
         let disks = MachineDevices(of: try await self.machine(machine))?.elements ?? []
-        var (found, name): (MachineDevices.Element?, String?) = (disks.first { $0.device == disk }, nil)
+        var found = disks.first { $0.device == disk }
         if found == nil, DeviceNames.volume(in: disk) != nil, let volume = try await visibleVolume(disk) {
             found = disks.first { $0.path == volume.path }
             guard found != nil else {
                 throw .badRequest(
                     cause: "Disk \"\(disk)\" is not attached to \(machine). `ovm vm show \(machine)` lists the attached disks.")
             }
-            name = disk
         }
         // An unknown name goes to the pool too: its refusal lists the disks.
-        let changed = try await detachDisk(found?.device ?? disk, from: machine, force: force)
-        guard let found, found.isSystemDisk else { return DiskChange(changed: changed, note: nil) }
-        return DiskChange(
-            changed: changed,
-            note: """
-                The detached disk (\(found.device)) may have been the boot disk. If so, the guest will not boot. To attach the disk again, \
-                run `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
-                """)
+        return DiskChange(changed: try await detachDisk(found?.device ?? disk, from: machine, force: force), note: nil)
     }
 }

@@ -92,8 +92,7 @@ struct MachineActionHandlers: Handlers {
                 remedy: ListHint.tasks.remedy { "Check the tasks with \($0)." })
         }
         let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
-            TaskBegunDocument(
-                task: TaskDocument(try state.task(atPath: id.description), state), warning: written.warning.map(FindingDocument.init))
+            TaskBegunDocument(task: TaskDocument(try state.task(atPath: id.description), state))
         }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(id.description))])
     }

@@ -92,7 +92,7 @@ enum OpenAPIExample {
         "CreateVolume.group", "Template.cause", "Template.task", "CreateTemplate.fromPackage",
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
-        "BackupTarget.warnings", "Restore.disk", "Volume.formerUse",
+        "BackupTarget.warnings", "Restore.disk", "Volume.formerUse", "Meta.warnings",
         "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.obstacles",
         "ImportMachine.machine", "CreateTemplate.machine",
         "Template.notes", "CreateTemplate.size", "CreateTemplate.networks", "CreateTemplate.firmware", "CreateTemplate.os",

@@ -61,6 +61,7 @@ struct MachineDraftHandlers: Handlers {
                 throw APIRefusal(PoolRefusal(.notAllowed, .administratorOnly))
             }
             var guest = asked
+            for warning in past?.warnings ?? [] { guest.note(warning.advice.text) }
             var spec = MachineSpec(original, naming: state.nameOfServer).forCopy.allowed(for: caller)
             for note in spec.keepServers(of: state) { guest.note(note) }
             try guest.inherit(from: spec)

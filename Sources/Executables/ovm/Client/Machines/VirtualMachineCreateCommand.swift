@@ -242,7 +242,6 @@ struct NewMachine {
         }
         guard isStarting else {
             try console.confirm(result, "\(name) was created." + arrival)
-            if console.answers.isForPeople { await warnIfStartFails(client) }
             return
         }
         let machine = try await started(client)
@@ -252,18 +251,6 @@ struct NewMachine {
         let reason = machine.wholeBlockedReason.map { " " + TextTable.printable($0) } ?? ""
         try console.confirm(result, MachineText.sentence(of: machine) + screen + (hasFailed ? reason : arrival))
         guard !hasFailed else { throw ExitCode(1) }
-    }
-
-    /// Without this warning, the operator finds out only at the first start that the machine fits on no server, or exceeds a quota.
-    private func warnIfStartFails(_ client: PoolClient) async {
-        let name = made.machine.name
-        do throws(ClientError) {
-            let explanation = try await client.explain(name)
-            guard explanation.chosen == nil || explanation.blockedReason != nil else { return }
-            Console.note(TextTable.printable("Warning: \(name) cannot start now. `ovm vm explain \(name)` shows why.") + "\n")
-        } catch {
-            // The machine exists. A failed check must not make the command look failed.
-        }
     }
 
     /// Waits until the pool has started the virtual machine by itself. Each reason for a delay is printed once.

@@ -291,7 +291,7 @@ private struct DeviceChangeRun {
     func runNoted(
         _ done: String, showing kind: MachineDevices.Kind, _ change: @escaping @Sendable (PoolClient) async throws -> DiskChange
     ) async throws {
-        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
             let noted = try await change(client)
             var machine = noted.changed.machine
             if let task = noted.changed.task, !isAwaited {

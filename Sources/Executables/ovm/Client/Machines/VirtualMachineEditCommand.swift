@@ -47,7 +47,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         let file = file
         let basedOn = basedOn
         let editor = TextEditor(environment: ProcessInfo.processInfo.environment)
-        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
             let machine = try await client.machine(name)
             let former = (atNextStart ? machine.nextStart?.configuration : nil) ?? machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)
@@ -71,9 +71,6 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 let result =
                     changed.nextStart == nil ? "has the new configuration" : "gets the new configuration at its next stop or reboot"
                 try console.confirm(changed, "\(changed.name) \(result).")
-                if changed.fixedAddresses != machine.fixedAddresses {
-                    Console.warn(["Its fixed addresses have changed to: \(changed.fixedAddresses?.joined(separator: ", ") ?? "none")."])
-                }
                 Console.warn(changed.notes)
             } catch ClientError.problem(let problem) {
                 guard problem.refusal != PoolRefusalType.changedMeanwhile.rawValue else { throw draft.reportConflict() }

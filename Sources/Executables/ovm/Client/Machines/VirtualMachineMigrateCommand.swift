@@ -44,9 +44,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     func run() async throws {
         if check { return try await showCheck() }
         try await MachineOperationRun(options.client, reason, wait, selection, word: "migrating").run { client, name throws(ClientError) in
-            let check = try await client.checkMigration(of: name, to: to, repository: repository)
-            for warning in ExplanationText.warnings(of: check) { Console.complain(warning) }
-            return try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
+            try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
         }
     }
 

@@ -25,9 +25,7 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await MachineOperationRun(options, reason, wait, selection, word: "suspending").run { client, name throws(ClientError) in
-            // A warning is enough here. The operator can undo the suspension with a resume.
-            if let warning = MachineText.warningOfSuspend(try await client.machine(name)) { Console.complain(warning) }
-            return try await client.suspendMachine(name)
+            try await client.suspendMachine(name)
         }
     }
 }

@@ -53,9 +53,6 @@ struct InterfaceSetCommand: AsyncParsableCommand {
             request.network = network
             let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
             try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
-            guard !ip.isEmpty, machine.server != nil else { return }
-            let advice = machine.cloudInit == nil ? "Set it in the guest now." : "The guest sets it after `ovm vm reboot \(name)`."
-            Console.warn(["\(name) runs, and must use this address from now on. \(advice)"])
         }
     }
 }
@@ -84,8 +81,7 @@ struct VirtualMachineFirewallCommand: AsyncParsableCommand {
                     try await client.machine(name)
                 }
             try console.confirm(machine, NetworkText.firewall(of: machine).map(TextTable.printable).joined(separator: "\n"))
-            let open = (machine.interfaces ?? []).filter { $0.filter == "unprotected" }
-            Console.warn(open.map { "The interface \($0.mac) has no filter, so no rule applies to it. `ovm vm show \(name)` says why." })
+            Console.warn(machine.notes)
         }
     }
 }

@@ -127,20 +127,13 @@ struct PoolSetCommand: AsyncParsableCommand {
         change.capacity = capacity.change
         change.requireSecondFactor = requireSecondFactor.map { $0 == .on }
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
-        try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
-            // Read the storage first, so that a failure of these reads changes nothing.
-            let servers = allowed.isEmpty ? [] : try await client.servers().elements
-            let repositories = allowed.isEmpty ? [] : try await client.repositories().elements
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
                 let time = try await client.pool().document.time
                 Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
-            let warnings =
-                allowed.compactMap { PoolText.warning(ofAllowed: $0, on: servers, repositories) }
-                + disallowed.compactMap { PoolText.warning(ofDisallowed: $0, in: settings) }
-            for warning in warnings { Console.note("Warning: \(warning)\n") }
         }
     }
 }

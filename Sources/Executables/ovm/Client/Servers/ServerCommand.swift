@@ -94,20 +94,18 @@ struct ServerCommand: AsyncParsableCommand {
         @Argument(help: "The server's name.", completion: .serverNames) var name: String
 
         func run() async throws {
-            try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.removeServer(name)
                 try console.confirm(DoneDocument(), "\(name) is no longer a server of the pool.")
                 await Self.warn(client)
             }
         }
 
-        /// Lists the secrets to replace, and warns if the pool cannot lose another server. The removal has succeeded, so a failed question is no error.
+        /// Lists the secrets to replace. The removal has succeeded, so a failed question is no error.
         private static func warn(_ client: PoolClient) async {
             do throws(ClientError) {
                 let exposed = try await client.call(ExposedSecretAPI.listExposedSecrets)
                 Console.note(ExposedSecretText.text(of: exposed) + "\n")
-                let left = try await client.servers().elements.count
-                if let warning = ServerText.warning(ofServersLeft: left) { Console.complain(warning) }
             } catch {
                 return
             }

@@ -61,8 +61,6 @@ struct SnapshotCommand: AsyncParsableCommand {
                 name: name, description: description, lifetimeSeconds: expires?.seconds, freeze: freeze ? true : nil,
                 memory: memory ? true : nil)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let (volumes, repositories) = (try await client.volumes(machine: machine), try await client.readAll(API.listRepositories))
-                if let warning = SnapshotText.fullCopy(of: volumes.elements, in: repositories.elements) { Console.note(warning + "\n") }
                 let begun = try await client.call(SnapshotAPI.createSnapshot, machine, body: request)
                 guard !wait.noWait else { return try console.confirm(begun.task, "Task \(begun.task.id) is taking the snapshot.") }
                 let task = try await client.finish(begun.task.id)
@@ -141,7 +139,6 @@ struct SnapshotCommand: AsyncParsableCommand {
         func run() async throws {
             let request = RollbackRequest(keepAs: keepAs, lifetimeSeconds: expires?.seconds, memory: noMemory ? false : nil)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                try await client.noteMissingDisks(of: target)
                 let begun = try await client.call(SnapshotAPI.rollBackToSnapshot, target.machine, target.snapshot, body: request)
                 guard !wait.noWait else { return try console.confirm(begun.task, "Task \(begun.task.id) is rolling the machine back.") }
                 let task = try await client.finish(begun.task.id)
@@ -176,7 +173,6 @@ struct SnapshotCommand: AsyncParsableCommand {
                     name: name, repository: place.repository, start: start ? true : nil, group: place.group)
                 request.snapshot = target.snapshot
                 try guest.add(to: &request)
-                try await client.noteMissingDisks(of: target)
                 let made = try await client.cloneMachine(target.machine, request)
                 try await NewMachine(made: made, isStarting: start, isAwaited: !wait.noWait).show(client, console)
             }
@@ -249,12 +245,4 @@ struct SnapshotCommand: AsyncParsableCommand {
 
 extension TaskDocument {
     fileprivate var result: String { TextTable.printable(wholeCause ?? "Task \(id) is done.") }
-}
-
-extension PoolClient {
-    fileprivate func noteMissingDisks(of target: SnapshotCommand.Target) async throws {
-        for path in try await call(SnapshotAPI.showSnapshot, target.machine, target.snapshot).missingPaths {
-            Console.note(TextTable.printable("Warning: \(path) was deleted after the snapshot, so the machine cannot get it.") + "\n")
-        }
-    }
 }

@@ -68,9 +68,6 @@ struct StorageCommand: AsyncParsableCommand {
                 }
                 try console.confirm(added, RepositoryText.sentence(of: added))
                 if takeOver { Console.note("To bring back its machines, templates and disks, run `ovm storage adopt \(added.name)`.\n") }
-                if let folder = ["/tmp/", "/var/tmp/"].first(where: added.location.hasPrefix) {
-                    Console.note("warning: Debian deletes files in \(folder) by itself. Put no disk there that you need.\n")
-                }
             }
         }
     }

@@ -1,0 +1,22 @@
+// The warnings in the answers to changes.
+extension Message {
+    package static let addressNeedsGuest = Message(code: "address-needs-guest")
+    package static let addressNeedsReboot = Message(code: "address-needs-reboot")
+    package static let bootDiskDetached = Message(code: "boot-disk-detached")
+    package static let diskHasFormerData = Message(code: "disk-has-former-data")
+    package static let diskPathInRepository = Message(code: "disk-path-in-repository")
+    package static let diskPathStillAllowed = Message(code: "disk-path-still-allowed")
+    package static let diskPathWithoutStorage = Message(code: "disk-path-without-storage")
+    package static let driveNeedsReboot = Message(code: "drive-needs-reboot")
+    package static let fewServersLeft = Message(code: "few-servers-left")
+    package static let firstRuleClosesPorts = Message(code: "first-rule-closes-ports")
+    package static let fixedAddressesChanged = Message(code: "fixed-addresses-changed")
+    package static let migrationBreaksRule = Message(code: "migration-breaks-rule")
+    package static let migrationCarriesDisks = Message(code: "migration-carries-disks")
+    package static let migrationPausesGuest = Message(code: "migration-pauses-guest")
+    package static let newMachineCannotStart = Message(code: "new-machine-cannot-start")
+    package static let repositoryIsTemporary = Message(code: "repository-is-temporary")
+    package static let snapshotIsFullCopy = Message(code: "snapshot-is-full-copy")
+    package static let snapshotLacksFile = Message(code: "snapshot-lacks-file")
+    package static let suspendsToOwnDisk = Message(code: "suspends-to-own-disk")
+}

@@ -1,0 +1,61 @@
+import PoolModel
+
+/// The words of the warnings in the answers to changes.
+enum WarningWords {
+    static let all: [Message: String] = [
+        .addressNeedsGuest: """
+        Virtual machine {vm} has no cloud-init settings, so its guest does not learn its address. => Set {addresses:and} in the guest by \
+        hand.
+        """,
+        .addressNeedsReboot: """
+        Virtual machine {vm} runs, and must use {addresses:and} from now on. => Reboot the machine, so that its guest sets that[: `ovm \
+        vm reboot {vm}`].{@vm-reboot {vm}}
+        """,
+        .bootDiskDetached: """
+        The detached disk ({device}) may have been the boot disk of {vm}. If so, the guest will not boot. => In that case, attach the \
+        disk again[: `ovm vm disk attach {vm} {disk:shell}`].
+        """,
+        .diskHasFormerData: """
+        Disk "{volume}" belonged to {former?virtual machine {former}|another virtual machine}{owner? of {owner}}{group? in group \
+        "{group}"}. Everybody who uses {vm} can now read its data. => If you do not want that, detach the disk[: `ovm vm disk detach \
+        {vm} {volume}`].
+        """,
+        .diskPathInRepository: """
+        The path {path} overlaps repository "{repository}". Virtual machines can use only the disks and ISO files of that repository, \
+        not other files in its folder. => To make a disk from a file, import the file[: `ovm disk import FILE`].{@disk-import}
+        """,
+        .diskPathStillAllowed: """
+        Users can still use {path}, because it is inside the allowed folder {folder}. => To prevent that, disallow that folder too[: \
+        `ovm pool set --disallow-disk-path {folder:shell}`].{@pool-set}
+        """,
+        .diskPathWithoutStorage: """
+        No server has storage at {path}. Virtual machines with disks there cannot start. => Compare the path with the storage of a \
+        server[: `ovm server show NAME`].
+        """,
+        .driveNeedsReboot: "Virtual machine {vm} is on. Its guest may see the new CD drive only after a reboot.",
+        .fewServersLeft: """
+        The pool now has only {count} server{count>1?s}. If a server goes down, the pool will accept no changes. => Add a server[: run \
+        `ovm pool token create`, then run `ovm pool join` on the new server].{@pool-token-create}
+        """,
+        .firstRuleClosesPorts: """
+        The first firewall rule of {vm} has closed all other ports. => Allow each port that the guest needs, such as 22 for SSH[: `ovm \
+        vm firewall {vm} --allow tcp:22`].
+        """,
+        .fixedAddressesChanged: "The fixed addresses of {vm} have changed to: {addresses?{addresses}|none}.",
+        .migrationBreaksRule: "The migration of {vm} to {server} breaks {breach}.",
+        .migrationCarriesDisks: "These disks of {vm} go along to repository {repository}: {disks}.",
+        .migrationPausesGuest: """
+        Virtual machine {vm} is paused for the whole migration. Server {server} does not support live migration of this guest type.
+        """,
+        .newMachineCannotStart: "{vm} cannot start now. => [`ovm vm explain {vm}` shows why.]{@vm-explain {vm}}",
+        .repositoryIsTemporary: "Debian deletes files in {folder} by itself. => Put no disk there that you need.",
+        .snapshotIsFullCopy: """
+        Repository "{repository}" cannot clone, so the snapshot is a full copy of up to {size}.
+        """,
+        .snapshotLacksFile: "{path} was deleted after the snapshot, so the machine cannot get it.",
+        .suspendsToOwnDisk: """
+        Virtual machine {vm} is suspended to the local disk of server {server}, because no shared storage has enough space. Only \
+        {server} can resume {vm}.
+        """,
+    ]
+}

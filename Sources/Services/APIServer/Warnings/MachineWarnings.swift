@@ -1,0 +1,116 @@
+import APIDocuments
+import MachineDrafts
+import MachineLifecycle
+import Placement
+import PoolModel
+import PoolStateMachine
+import PoolViews
+import VMConfigFile
+
+/// The warnings for the requests about one virtual machine.
+struct MachineWarnings {
+    let machine: VirtualMachine
+    let state: PoolView
+
+    /// The warnings that need the state before the request.
+    func before(_ request: MachineRequest) -> [Message] {
+        switch request {
+        case .changeDevice(let change): return ofUsedDisks(change.disks.added(to: machine.requirements.disks)) + ofDevice(change)
+        case .change(let change): return ofUsedDisks(change.configuration?.requirements.disks.added(to: machine.requirements.disks) ?? [])
+        case .migrate(let wish): return ofMigration(wish)
+        case .suspend:
+            guard let target = state.suspensionTarget(of: machine), target.root == nil else { return [] }
+            return [.suspendsToOwnDisk(vm: machine.name, server: state.name(of: target.server))]
+        case .snapshot(.create): return ofFullCopy()
+        case .snapshot(.rollBack(let rollback)):
+            guard let snapshot = state.snapshots(of: machine).first(where: { $0.id == rollback.target }) else { return [] }
+            return PastMachine(snapshot, state)?.warnings ?? []
+        case .guest(.changeFirewall(let rules)):
+            let isOpen = machine.requirements.interfaces.contains { state.network(of: $0)?.firewall.isEmpty != false }
+            return isOpen && machine.firewall.isEmpty && !rules.applied(to: []).isEmpty ? [.firstRuleClosesPorts(vm: machine.name)] : []
+        default: return []
+        }
+    }
+
+    /// - Parameter isStarting: such a machine reports its obstacles itself.
+    func afterCreation(isStarting: Bool) -> [Message] {
+        let found = ofUsedDisks(machine.requirements.disks) + ofAddresses(replacing: [], isEdit: false)
+        guard !isStarting else { return found }
+        // The disks that are still being made are no obstacle.
+        var ready = machine
+        ready.requirements.disks.removeAll { state.volume(atPathOnServers: $0.path)?.state.job != nil }
+        let isAllowed = state.refusalOfStart(of: ready, without: [], memory: nil, virtualCPUs: nil) == nil
+        if isAllowed, state.decidePlacement(for: ready).chosen != nil { return found }
+        return found + [Message.newMachineCannotStart(vm: machine.name)]
+    }
+
+    /// - Parameter isEdit: whether the request was about the vm.cfg, and not about an address.
+    func ofAddresses(replacing former: [StaticAddress], isEdit: Bool) -> [Message] {
+        let present = machine.reserved.interfaces.flatMap(\.settings.addresses)
+        let added = present.filter { !former.contains($0) }.map(\.address.description)
+        if !added.isEmpty, machine.cloudInit == nil { return [.addressNeedsGuest(vm: machine.name, addresses: added)] }
+        if !added.isEmpty, machine.placement != nil { return [.addressNeedsReboot(vm: machine.name, addresses: added)] }
+        guard isEdit, present != former else { return [] }
+        return [.fixedAddressesChanged(vm: machine.name, addresses: present.map(\.address.description))]
+    }
+
+    private func ofUsedDisks(_ disks: [MachineDisk]) -> [Message] {
+        disks.compactMap { disk -> Message? in
+            guard let volume = state.volume(atPathOnServers: disk.path), let use = volume.formerUse, use.machine != machine.id else {
+                return nil
+            }
+            let shown = FormerUseDocument(use, state)
+            return Message.diskHasFormerData(
+                volume: volume.name, vm: machine.name, former: shown.vm, owner: shown.owner, group: shown.group)
+        }
+    }
+
+    private func ofDevice(_ change: DeviceChange) -> [Message] {
+        let device = change.operation.device
+        if change.operation.kind == .attachDisk, machine.placement != nil, machine.requirements.domainType == .hvm {
+            return Self.disk(device, in: change.configuration)?.disk.isCDROM == true ? [.driveNeedsReboot(vm: machine.name)] : []
+        }
+        guard change.operation.kind == .detachDisk, ["xvda", "hda", "sda"].contains(where: { device.hasPrefix($0) }),
+            let found = Self.disk(device, in: machine.configuration), !found.disk.isCDROM
+        else { return [] }
+        var element = found.element
+        if let path = found.disk.hostPath, element.hasPrefix("format=raw, vdev=\(device), access=rw, target=") {
+            element = "\(state.volume(atPathOnServers: path)?.name.text ?? path),raw,\(device),w"
+        }
+        return [.bootDiskDetached(vm: machine.name, device: device, disk: element)]
+    }
+
+    /// A disk of a vm.cfg, with the element that attaches it again.
+    private static func disk(_ device: String, in text: String) -> (disk: DiskConfiguration, element: String)? {
+        do throws(DomainConfigurationError) {
+            let settings = try DomainConfigurationText.parse(text, file: "vm.cfg").settings
+            return zip(settings.disks, settings.devices([])).first { $0.0.virtualDevice == device }.map { ($0.0, $0.1.element) }
+        } catch {
+            return nil
+        }
+    }
+
+    private func ofMigration(_ wish: MigrationRequest) -> [Message] {
+        let target = wish.target.flatMap { state.member($0)?.id }
+        let repository: RepositoryID? = if case .named(let name)? = wish.repository { state.repository(named: name)?.id } else { nil }
+        guard let source = machine.placement?.server, let outlook = state.migrationOutlook(of: machine, to: target, into: repository),
+            let chosen = outlook.decision.verdicts.first(where: { $0.server == outlook.decision.chosen })
+        else { return [] }
+        var found = chosen.brokenRules.map { Message.migrationBreaksRule(vm: machine.name, server: chosen.name, breach: $0.breach) }
+        if !outlook.isLive { found.append(.migrationPausesGuest(vm: machine.name, server: state.name(of: source))) }
+        if let carried = outlook.disks {
+            let names = carried.volumes.compactMap { state.volume($0.id)?.name }
+            found.append(.migrationCarriesDisks(vm: machine.name, repository: carried.repository.name, disks: names))
+        }
+        return found
+    }
+
+    private func ofFullCopy() -> [Message] {
+        let slow = state.volumes(of: machine).filter { volume in
+            volume.kind == .disk && state.repository(volume.repository).flatMap { state.space(of: $0) }?.canClone == false
+        }
+        guard let first = slow.first, let repository = state.repository(first.repository) else { return [] }
+        let size = slow.reduce(Mebibytes.zero) { $0 + $1.size }
+        return [.snapshotIsFullCopy(repository: repository.name, size: size)]
+    }
+}
