@@ -110,7 +110,7 @@ struct TopTextTests {
         problem.describe(UnknownName(noun: "volume", quotedName: "\"dta\"", nearest: "data"), list: .volumes)
         let plain = ProblemDocument(.notFound, cause: "There is none.", remedy: "Look elsewhere.")
 
-        #expect(problem.remedy?.text == "Did you mean \"data\"? For a list, use GET /v1/volumes.")
+        #expect(problem.remedy?.text == "Did you mean \"data\"?")
         #expect(ClientError.problem(problem).message == "There is no disk \"dta\". Did you mean \"data\"? For a list, use `ovm disk ls`.")
         #expect(ClientError.problem(plain).message == "There is none. Look elsewhere.")
     }

@@ -87,6 +87,29 @@ struct CatalogueTests {
         }
     }
 
+    /// Only the journal of a server has these messages, and their repair needs a terminal there.
+    private static let ofJournal: [Message] = [
+        .agentTooOld, .dataDiffersFromMajority, .dataDiffersFromMaster, .dataOfPeerDiffers, .entryUnreadable, .fencingNeedsSlots,
+        .logBehindSlot, .noMasterFound, .poolClockAhead, .poolDataLost, .serverDismissed, .thisServerRemoved, .wrongDataDirectory,
+    ]
+
+    @Test("the words for a browser have no command, option, request, log index, code or large number of MiB")
+    func suitsBrowsers() {
+        let forbidden = ["`ovm ", " --", "`--", "(--", "/v1/", "<index>", "<code>", "<mebibytes>", "<memory> MiB", "<size> MiB"]
+        for (code, template) in Catalogue.texts where !Self.ofJournal.contains(Message(code: code)) {
+            let all = Self.argumentNames(in: template).map { Message.Argument($0, .text("<\($0)>")) }
+            // A missing argument chooses another branch of the template.
+            let fewer = all.map { left in all.filter { $0 != left } }
+            for arguments in [all, []] + fewer {
+                let wording = Message(code: code, arguments: arguments).wording
+                let text = "\(wording.detail) \(wording.remedy?.text ?? "")"
+                let codes = text.split { !$0.isLetter && $0 != "-" }.filter { $0.contains("-") && Catalogue.texts[String($0)] != nil }
+                #expect(codes.isEmpty && !forbidden.contains { text.contains($0) }, "\(code): \(text)")
+            }
+        }
+        #expect([921_600, 921_601, 922_623].map { Mebibytes($0).description } == ["900 GiB", "900.001 GiB", "900.999 GiB"])
+    }
+
     @Test("the words are those of the golden file, which shows each message with all its arguments")
     func matchesGolden() throws {
         var lines: [String] = []

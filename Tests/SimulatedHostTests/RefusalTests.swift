@@ -32,7 +32,7 @@ struct RefusalTests {
         let none = scene.perform(.createPaused(try Scene.specification(1, memory: 0)))
         let exact = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024)))
 
-        #expect(refused == .failed(cause: "The virtual machine needs 63489 MiB of memory, but only 62 GiB are free."))
+        #expect(refused == .failed(cause: "The virtual machine needs 62.001 GiB of memory, but only 62 GiB are free."))
         #expect(none == .failed(cause: "The memory size of the virtual machine is 0."))
         #expect(exact == .done)
         #expect(scene.model.freeMemory == .zero)

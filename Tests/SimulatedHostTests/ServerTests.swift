@@ -75,7 +75,7 @@ struct ServerTests {
         try await withServedHost { (_, client) async throws in
             let result = await client.perform(.createPaused(try Scene.specification(1, memory: 63_489)))
 
-            #expect(result == .failed(cause: "The virtual machine needs 63489 MiB of memory, but only 62 GiB are free."))
+            #expect(result == .failed(cause: "The virtual machine needs 62.001 GiB of memory, but only 62 GiB are free."))
         }
     }
 

@@ -57,7 +57,7 @@ import XenAdapter
                 try folder.dump(name: "web", bytes: 5 << 29, time: 0) { (_) throws(FileFailure) in Issue.record("it was begun") }
             }
 
-            #expect(failure?.reason.contains("has 3072 MiB free, but the dump needs 2616 MiB plus a reserve of 512 MiB") == true)
+            #expect(failure?.reason.contains("has 3 GiB free, but the dump needs 2.55 GiB plus a reserve of 512 MiB") == true)
             #expect(try files(path) == [])
         }
     }

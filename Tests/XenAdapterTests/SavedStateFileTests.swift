@@ -70,7 +70,7 @@ import XenAdapter
                 try file.write(bytes: 1 << 60) { (_) throws(FileFailure) in Issue.record("it was begun") }
             }
 
-            #expect(full?.reason.contains("MiB free, but the guest's memory needs") == true)
+            #expect(full?.reason.contains("iB free, but the guest's memory needs") == true)
             #expect(FileManager.default.subpaths(atPath: folder) == [])
         }
     }

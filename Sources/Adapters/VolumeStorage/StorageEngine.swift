@@ -136,8 +136,8 @@ extension StorageEngine {
         guard volume.size > .zero, case let bytes = try open(volume.file).length(), bytes <= volume.size.bytes - (1 << 20) else { return }
         throw .other(
             """
-            \(volume.path) has lost data: it has \(bytes >> 20) of its \(volume.size.count) MiB. Look at it with `ovm storage check`, and \
-            restore it from a backup.
+            \(volume.path) has lost data: it has \(Mebibytes(wholeIn: bytes)) of its \(volume.size). Look at it with `ovm storage check`, \
+            and restore it from a backup.
             """)
     }
 }

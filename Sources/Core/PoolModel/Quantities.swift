@@ -8,16 +8,24 @@ package struct Mebibytes: Hashable, Comparable, Sendable, CustomStringConvertibl
         self.count = count
     }
 
+    /// Rounds down. A negative number gives zero.
+    package init(wholeIn bytes: some BinaryInteger) { count = max(0, Int(clamping: bytes >> 20)) }
+
     package static let zero = Mebibytes(0)
     package static func < (left: Mebibytes, right: Mebibytes) -> Bool { left.count < right.count }
     package static func + (left: Mebibytes, right: Mebibytes) -> Mebibytes { Mebibytes(left.count + right.count) }
     /// The difference, but never below zero.
     package static func - (left: Mebibytes, right: Mebibytes) -> Mebibytes { Mebibytes(max(0, left.count - right.count)) }
 
-    /// For people: `512 MiB`, `4.88 GiB`, `900 GiB`. An amount that would look like whole gibibytes, and is not, stays in mebibytes.
+    /// For people: `512 MiB`, `4.88 GiB`, `900 GiB`. An amount that would look like whole gibibytes, and is not, stays in mebibytes
+    /// while it is small. A large one gets a third decimal.
     package var description: String {
         let (whole, hundredths) = (count / 1_024, (count % 1_024 * 100 + 512) / 1_024)
         if count >= 1_024, count.isMultiple(of: 1_024) { return "\(whole) GiB" }
+        if count >= 10_000, !(1...99).contains(hundredths) {
+            let thousandths = (count % 1_024 * 1_000 + 512) / 1_024
+            return "\(whole).\(String(1_000 + thousandths).dropFirst()) GiB"
+        }
         guard whole > 0, (1...99).contains(hundredths) else { return "\(count) MiB" }
         return "\(whole).\(hundredths / 10)\(hundredths.isMultiple(of: 10) ? "" : String(hundredths % 10)) GiB"
     }

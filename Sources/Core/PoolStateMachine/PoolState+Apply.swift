@@ -231,9 +231,9 @@ extension PoolState {
         guard let expected = entry.expected else { return }
         let version = version(changedBy: entry.command)
         guard version != expected else { return }
-        guard let version else {
+        guard version != nil else {
             throw Refused(.changedMeanwhile, .objectDeletedMeanwhile)
         }
-        throw Refused(.changedMeanwhile, .objectChangedMeanwhile(expected: expected, version: version))
+        throw Refused(.changedMeanwhile, .objectChangedMeanwhile)
     }
 }

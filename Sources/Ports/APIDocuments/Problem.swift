@@ -50,6 +50,12 @@ package struct ProblemDocument: APIObject {
     /// The cause and the advice, for a terminal.
     package var whole: String { detail.followed(by: remedy) }
 
+    /// The whole problem as advice, in both of its forms.
+    package var advice: RemedyDocument {
+        let text = [detail, remedy?.text ?? ""].filter { !$0.isEmpty }.joined(separator: " ")
+        return RemedyDocument(text: text, action: remedy?.action, target: remedy?.target, commandLine: whole)
+    }
+
     /// The kind of the problem; nil for a type that this version does not know.
     package var kind: ProblemKind? { ProblemKind(type: type) }
 

@@ -27,42 +27,42 @@ package struct UnknownName: Hashable, Sendable {
     }
 }
 
-/// The request of the API and the command that list the objects of one kind.
+/// The command that lists the objects of one kind.
 package struct ListHint: Hashable, Sendable {
-    let path: String
     /// The words after `ovm`.
     let command: [String]
     var target: String?
 
-    package static let machines = ListHint(path: "vms", command: ["vm", "ls"])
-    package static let servers = ListHint(path: "servers", command: ["server", "ls"])
-    package static let tasks = ListHint(path: "tasks", command: ["task", "ls"])
-    package static let rules = ListHint(path: "rules", command: ["rule", "ls"])
-    package static let networks = ListHint(path: "networks", command: ["network", "ls"])
-    package static let accounts = ListHint(path: "accounts", command: ["account", "ls"])
-    package static let groups = ListHint(path: "groups", command: ["group", "ls"])
-    package static let repositories = ListHint(path: "repositories", command: ["storage", "ls"])
-    package static let deletedVolumes = ListHint(path: "repositories/{name}/bin", command: [])
-    package static let volumes = ListHint(path: "volumes", command: ["disk", "ls"])
-    package static let isoFiles = ListHint(path: "volumes?kind=iso", command: ["iso", "ls"])
-    package static let templates = ListHint(path: "templates", command: ["template", "ls"])
-    package static let joinTokens = ListHint(path: "tokens", command: ["pool", "token", "ls"])
+    package static let machines = ListHint(command: ["vm", "ls"])
+    package static let servers = ListHint(command: ["server", "ls"])
+    package static let tasks = ListHint(command: ["task", "ls"])
+    package static let rules = ListHint(command: ["rule", "ls"])
+    package static let networks = ListHint(command: ["network", "ls"])
+    package static let accounts = ListHint(command: ["account", "ls"])
+    package static let groups = ListHint(command: ["group", "ls"])
+    package static let repositories = ListHint(command: ["storage", "ls"])
+    package static let deletedVolumes = ListHint(command: ["disk", "ls", "--deleted"])
+    package static let volumes = ListHint(command: ["disk", "ls"])
+    package static let isoFiles = ListHint(command: ["iso", "ls"])
+    package static let templates = ListHint(command: ["template", "ls"])
+    package static let joinTokens = ListHint(command: ["pool", "token", "ls"])
 
     package static func tags(of machine: String) -> ListHint {
-        ListHint(path: "vms/\(PercentText.encode(machine))/tags", command: ["vm", "tag", "ls"], target: PercentText.encode(machine))
+        ListHint(command: ["vm", "tag", "ls"], target: PercentText.encode(machine))
     }
 
     package static func tokens(of account: String) -> ListHint {
         let name = NameRule.acceptsAccount(account) ? account : PercentText.encode(account)
-        return ListHint(path: "accounts/\(name)/tokens", command: ["account", "token", "ls"], target: name)
+        return ListHint(command: ["account", "token", "ls"], target: name)
     }
 
-    /// - Parameter words: makes the advice from the request, and again from the command.
-    package func remedy(_ words: (_ list: String) -> String) -> RemedyDocument {
-        let text = words("GET /v1/\(path)")
-        guard !command.isEmpty else { return RemedyDocument(text: text) }
+    /// - Parameters:
+    ///   - text: the advice for clients that have buttons.
+    ///   - words: makes the advice from the command.
+    package func remedy(_ text: String, _ words: (_ list: String) -> String) -> RemedyDocument {
         let line = (["ovm"] + command + [target].compactMap(\.self)).joined(separator: " ")
-        return RemedyDocument(text: text, action: command.joined(separator: "-"), target: target, commandLine: words("`\(line)`"))
+        let action = command.filter { !$0.hasPrefix("-") }.joined(separator: "-")
+        return RemedyDocument(text: text, action: action, target: target, commandLine: words("`\(line)`"))
     }
 }
 
@@ -75,8 +75,8 @@ extension ProblemDocument {
         arguments = ["noun": .text(unknown.noun), "quotedName": .text(unknown.quotedName)]
         arguments?["nearest"] = unknown.nearest.map(JSONValue.text)
         detail = "There is no \(unknown.noun) \(unknown.quotedName)."
-        let hint = unknown.nearest.map { "Did you mean \"\($0)\"? " } ?? ""
-        let listing = list.remedy { "\(hint)For a list, use \($0)." }
+        let hint = unknown.nearest.map { "Did you mean \"\($0)\"?" } ?? ""
+        let listing = list.remedy(hint) { hint.followed(by: RemedyDocument(text: "For a list, use \($0).")) }
         remedy = RemedyDocument(
             text: [listing.text, further?.text ?? ""].filter { !$0.isEmpty }.joined(separator: " "), action: listing.action,
             target: listing.target, commandLine: listing.whole.followed(by: further))

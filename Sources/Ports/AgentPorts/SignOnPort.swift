@@ -134,11 +134,11 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     /// The advice.
     package var remedy: String {
         switch self {
-        case .absent: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
-        case .notConfigured: "Ask an administrator to correct sso.json. Until this is fixed, log in with a password: `ovm login`."
-        case .unavailable: "Try again later, or log in with a password: `ovm login`."
+        case .absent: "Log in with a password, or ask an administrator to set up sso.json on each server."
+        case .notConfigured: "Ask an administrator to correct sso.json. Until this is fixed, log in with a password."
+        case .unavailable: "Try again later, or log in with a password."
         case .unsuitable:
-            "Ask an administrator to check sso.json and the identity provider. Until this is fixed, log in with a password: `ovm login`."
+            "Ask an administrator to check sso.json and the identity provider. Until this is fixed, log in with a password."
         case .refused: "Log in again. If that fails, ask an administrator for help."
         case .mismatched(_, let remedy): remedy
         case .tooMany: "Try again in a few seconds."

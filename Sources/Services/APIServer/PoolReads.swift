@@ -134,8 +134,9 @@ final class PoolReads: Sendable {
 
     static func beyondLog(_ index: LogIndex, _ applied: LogIndex) -> APIRefusal {
         APIRefusal(
-            .notFound, cause: "The pool's log has no index \(index) yet. The newest index is \(applied).",
-            remedy: "Ask for index \(applied) or lower."
+            .notFound, cause: "The pool's history has not reached that moment yet.",
+            remedy: RemedyDocument(
+                text: "Choose an earlier moment.", commandLine: "Ask for index \(applied) or lower, instead of \(index).")
         )
     }
 
@@ -154,8 +155,10 @@ final class PoolReads: Sendable {
         switch refusal {
         case .notKept(let first):
             var gone = APIRefusal(
-                .gone, cause: "The history on this server does not go back to log index \(index). The oldest index is \(first).",
-                remedy: "Ask for index \(first) or later, or try another server, which may have a longer history.")
+                .gone, cause: "The history on this server does not go back to that moment.",
+                remedy: RemedyDocument(
+                    text: "Choose a later moment, or try another server.",
+                    commandLine: "Ask for index \(first) or later instead of \(index), or try another server with a longer history."))
             gone.problem.firstIndex = first.number
             return gone
         case .busy:

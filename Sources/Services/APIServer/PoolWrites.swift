@@ -202,8 +202,9 @@ final class PoolWrites: Sendable {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "Your change succeeded (log index \(index)), but somebody has since deleted the item that you changed.",
-            remedy: "To see who deleted it, send GET /v1/events?since=\(index).")
+            .gone, cause: "Your change succeeded, but somebody has since deleted the item that you changed.",
+            remedy: RemedyDocument(
+                text: "The history shows who deleted it.", commandLine: "To see who deleted it, run `ovm event ls --since \(index)`."))
     }
 
     /// Returns the client's idempotency key with a digest of method, path and body.

@@ -85,7 +85,7 @@ package struct MachineImport: Sendable {
         let devices = try ImportedDevices(disks: disks, media: media, settings, &notes)
         var draft = MachineDraft(settings, volumesNamed: name, in: choices.repository, for: choices.group, state)
         for volume in try draft.importDisks(devices.all, of: package, as: choices.kind) where choices.kind == .templateDisk {
-            notes.add("A template has no CD. The CD of the package becomes the ISO file \(volume). Give it to each new machine with --cd.")
+            notes.add("A template has no CD. The CD of the package becomes the ISO file \(volume). Give it to each new machine as its CD.")
         }
         notes.add(machine.omissions, of: settings)
         if names.count > 1 { notes.add("The package has these machines, and each one needs an import of its own: \(list).") }

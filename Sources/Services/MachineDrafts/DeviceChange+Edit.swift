@@ -14,7 +14,7 @@ extension DeviceChange {
         guard let machine else {
             throw APIRefusal(
                 .notFound, cause: "There is no such virtual machine.",
-                remedy: ListHint.machines.remedy { "List the virtual machines with \($0)." })
+                remedy: ListHint.machines.remedy("Check its name.") { "List the virtual machines with \($0)." })
         }
         let edited: EditedConfiguration
         let hostSettings: [HostSetting]

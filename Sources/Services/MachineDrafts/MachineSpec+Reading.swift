@@ -10,7 +10,8 @@ extension MachineSpec {
         guard let spec = MachineSpec(text: text) else {
             throw APIRefusal(
                 .conflict, cause: "The saved settings of the template cannot be read.",
-                remedy: "Make the template again with `ovm template create`.")
+                remedy: RemedyDocument(text: "Make the template again.", commandLine: "Make the template again with `ovm template create`.")
+            )
         }
         return spec.forTemplate
     }

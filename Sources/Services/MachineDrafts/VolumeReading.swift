@@ -60,7 +60,8 @@ package struct VolumeReading: Hashable, Sendable {
         let name = APIRefusal.shown(member.name)
         if isRaw, member.format != .raw {
             throw APIRefusal(
-                .conflict, cause: "\(name) is not raw data. It has the format \(member.format.rawValue).", remedy: "Omit `--format`.")
+                .conflict, cause: "\(name) is not raw data. It has the format \(member.format.rawValue).",
+                remedy: RemedyDocument(text: "Do not choose the format `raw`.", commandLine: "Omit `--format`."))
         }
         guard member.isUnrecognised, !isRaw else { return }
         throw APIRefusal(
@@ -68,7 +69,10 @@ package struct VolumeReading: Hashable, Sendable {
             cause: member.isCD
                 ? "\(name) is no complete ISO file."
                 : "\(name) is no known disk image. As raw data it is incomplete, or has no known partition table or file system.",
-            remedy: "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`).")
+            remedy: RemedyDocument(
+                text: "Check that you have the right file, and all of it. To use it as it is, choose the format `raw`.",
+                commandLine:
+                    "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`)."))
     }
 
     private static func origin(_ wanted: CreateVolumeRequest, _ restored: Mebibytes) throws(APIRefusal) -> Origin {
@@ -153,7 +157,8 @@ package struct VolumeReading: Hashable, Sendable {
         throw APIRefusal(
             .badRequest,
             cause: "\"\(package.name)\" \(name == nil ? "contains several disk images" : "has no such disk image. It contains"): \(names).",
-            remedy: "Choose one with `--member` (in the API, the field `member`).")
+            remedy: RemedyDocument(text: "Choose one of them.", commandLine: "Choose one with `--member` (in the API, the field `member`).")
+        )
     }
 
     package static func withoutImages(_ volume: Volume) -> APIRefusal {

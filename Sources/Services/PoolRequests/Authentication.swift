@@ -52,7 +52,9 @@ extension PoolState {
                 throw APIRefusal(
                     .unauthenticated,
                     cause: "Your client certificate belongs to a server that is not in this pool.",
-                    remedy: "Join that server to the pool again, or log in with an account: `ovm login`.")
+                    remedy: RemedyDocument(
+                        text: "Join that server to the pool again, or log in with an account.",
+                        commandLine: "Join that server to the pool again, or log in with an account: `ovm login`."))
             }
             return .server(server.id)
         case .certificate(.operator(_, let name), let key):
@@ -60,7 +62,8 @@ extension PoolState {
                 throw APIRefusal(
                     .unauthenticated,
                     cause: "This pool does not accept your client certificate (issued to \(name)).",
-                    remedy: "Log in with a password instead: `ovm login`.")
+                    remedy: RemedyDocument(
+                        text: "Log in with a password instead.", commandLine: "Log in with a password instead: `ovm login`."))
             }
             return try caller(known, nil, at: now)
         }

@@ -14,7 +14,7 @@ extension MachineDocument {
     package mutating func addGuest(
         of machine: VirtualMachine, _ written: [InterfaceConfiguration], devices: [String] = [], _ state: PoolView
     ) {
-        var found: [String] = []
+        var found: [RemedyDocument] = []
         firewall = machine.firewall.map(\.description)
         interfaces = []
         for (position, interface) in machine.requirements.interfaces.enumerated() {
@@ -23,24 +23,36 @@ extension MachineDocument {
             interfaces?.append(document)
             if text.isCustom {
                 found.append(
-                    "Interface \(position) has no filter and no firewall, because its `script`, `vifname` or `backend` is its own.")
+                    RemedyDocument(
+                        text:
+                            "Interface \(position) has no filter and no firewall, because its `script`, `vifname` or `backend` is its own.")
+                )
             } else if document.filter == "unprotected", state.formatVersion >= NetworkLimits.format {
-                found.append("Interface \(position) has no filter and no firewall now. It gets them at the next start or migration.")
+                found.append(
+                    RemedyDocument(
+                        text: "Interface \(position) has no filter and no firewall now. It gets them at the next start or migration."))
             }
             if let tag = text.vlan, !text.isOnOpenVSwitch, state.network(of: interface)?.vlan != Int(tag) {
                 found.append(
-                    """
-                    Interface \(position) is in no VLAN, because it is older than the pool's networks. Create the network of that VLAN, \
-                    then save the vm.cfg again while the machine is off.
-                    """)
+                    RemedyDocument(
+                        text: """
+                            Interface \(position) is in no VLAN, because it is older than the pool's networks. Create the network of that \
+                            VLAN, then save the vm.cfg again while the machine is off.
+                            """))
             }
             if text.ip != nil, !text.isCustom {
                 found.append(
-                    "`ip` in the vm.cfg has no effect. Set the address with `ovm vm nic set \(machine.name) \(position) --ip ADDRESS`.")
+                    RemedyDocument(
+                        "`ip` in the vm.cfg has no effect. Set the address of the interface instead",
+                        command: "vm nic set \(machine.name) \(position) --ip ADDRESS", action: "vm-nic-set", target: machine.name.text))
             }
             if state.isComplete, !state.knows(network: interface.bridge) {
+                let name = APIRefusal.shown(interface.bridge)
                 found.append(
-                    "There is no network \(APIRefusal.shown(interface.bridge)) for interface \(position), so the machine cannot start.")
+                    RemedyDocument(
+                        text:
+                            "There is no network \(name) for interface \(position), so the machine cannot start."
+                    ))
             }
             for forgery in (document.dropped ?? []).compactMap(Forgery.init) {
                 found.append(Self.explanation(of: forgery, position, machine.name))
@@ -53,35 +65,33 @@ extension MachineDocument {
         }
         if machine.cloudInit != nil, devices.contains(CloudInit.device) {
             found.append(
-                "The machine cannot start, because cloud-init needs the name of its disk \(CloudInit.device). Change it with `ovm vm edit`."
+                RemedyDocument(
+                    "The machine cannot start, because cloud-init needs the name of its disk \(CloudInit.device). Change it",
+                    command: "vm edit \(machine.name)", action: "vm-edit", target: machine.name.text)
             )
         }
         if machine.cloudInit?.hasLogin == false {
             found.append(
-                """
-                The guest gets no SSH key and no user data. A cloud image has no password, so nobody could log in to it. Add a key with \
-                `ovm vm cloud-init set \(machine.name) --ssh-key FILE`.
-                """)
+                RemedyDocument(
+                    "The guest gets no SSH key and no user data. A cloud image has no password, so nobody could log in to it. Add a key",
+                    command: "vm cloud-init set \(machine.name) --ssh-key FILE", action: "vm-cloud-init-set", target: machine.name.text))
         }
         notes = found.isEmpty ? nil : found
     }
 
-    private static func explanation(of forgery: Forgery, _ position: Int, _ machine: VirtualMachineName) -> String {
-        let command = "`ovm vm nic set \(machine) \(position)"
-        let (deed, advice) =
+    private static func explanation(of forgery: Forgery, _ position: Int, _ machine: VirtualMachineName) -> RemedyDocument {
+        let trust = "an administrator can make the interface trusted"
+        let finding =
             switch forgery {
-            case .macAddress:
-                ("frames from another MAC address", "If the guest has a bridge, an administrator can run \(command) --trusted`.")
-            case .ipAddress:
-                (
-                    "packets from an IP address that it may not use",
-                    "Correct the guest, or allow the address: \(command) --also-ip ADDRESS`."
-                )
-            case .dhcpAnswer: ("DHCP answers", "If the guest is a DHCP server, an administrator can run \(command) --trusted`.")
-            case .routerAdvertisement:
-                ("router advertisements", "If the guest is a router, an administrator can run \(command) --trusted`.")
+            case .macAddress: "frames from another MAC address. If the guest has a bridge, \(trust)"
+            case .ipAddress: "packets from an IP address that it may not use. Correct the guest, or allow the address"
+            case .dhcpAnswer: "DHCP answers. If the guest is a DHCP server, \(trust)"
+            case .routerAdvertisement: "router advertisements. If the guest is a router, \(trust)"
             }
-        return "The filter of interface \(position) has dropped \(deed). \(advice)"
+        let option = forgery == .ipAddress ? "--also-ip ADDRESS" : "--trusted"
+        return RemedyDocument(
+            "The filter of interface \(position) has dropped \(finding)", command: "vm nic set \(machine) \(position) \(option)",
+            action: "vm-nic-set", target: machine.text)
     }
 }
 

@@ -47,7 +47,7 @@ extension RepositoryDocument {
 
 extension VolumeDocument {
     package init(_ volume: Volume, _ state: PoolView) {
-        let cause: String? = if case .failed(let cause) = volume.state { cause.words } else { nil }
+        let cause: String? = if case .failed(let cause) = volume.state { cause.shown.sentence } else { nil }
         self.init(
             name: volume.name.text, id: volume.id.number, kind: volume.kind.rawValue,
             repository: state.repository(volume.repository)?.name.text ?? "", path: state.path(of: volume), sizeMiB: volume.size.count,
@@ -57,6 +57,7 @@ extension VolumeDocument {
             machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
         madeWith = volume.madeWith.flatMap { state.machine($0)?.name.text }
+        if case .failed(let failure) = volume.state { remedy = failure.shown.remedy }
         formerUse = volume.formerUse.map { FormerUseDocument($0, state) }
         bytes = volume.export?.format != nil && volume.wasReady ? volume.fileBytes : nil
         export = volume.export.map {
@@ -100,12 +101,13 @@ extension TemplateDocument {
         let status: VolumeStatusWord = failure != nil ? .failed : disks.allSatisfy(\.state.isComplete) ? .ready : .making
         self.init(
             name: template.name.text, id: template.id.number, description: template.description, status: status.rawValue,
-            cause: failure?.words,
+            cause: failure?.shown.sentence,
             task: disks.lazy.compactMap(\.state.job).first?.number, domainType: template.requirements.domainType.rawValue,
             memoryMiB: template.requirements.memory.count, virtualCPUs: template.requirements.virtualCPUs,
             disks: disks.map { TemplateDiskDocument(volume: $0.name.text, sizeMiB: $0.size.count) }, approved: template.isApproved,
             owner: template.owner.flatMap { state.ownerName($0) }, group: template.group.flatMap { state.groups[$0]?.name.text },
             configuration: isComplete ? template.configuration : nil)
+        remedy = failure?.shown.remedy
         networks = template.requirements.interfaces.map { state.network(of: $0)?.name.text ?? $0.bridge }
         guard isComplete else { return }
         do throws(DomainConfigurationError) {

@@ -178,7 +178,9 @@ package struct MachineRestore {
         guard source.backup.disks.isEmpty else { return }
         throw APIRefusal(
             .conflict, cause: "The backup \(source.shortName) has no disks.",
-            remedy: "Restore it as a new machine: `ovm backup restore \(source.shortName)`.")
+            remedy: RemedyDocument(
+                text: "Restore it as a new machine.", commandLine: "Restore it as a new machine: `ovm backup restore \(source.shortName)`.")
+        )
     }
 
     // MARK: A machine that exists
@@ -202,7 +204,9 @@ package struct MachineRestore {
         if !keepsDisks, let device = SkippedDisks(of: machine, in: state).devices.first(where: source.has) {
             throw APIRefusal(
                 .conflict, cause: "The backup \(source.shortName) replaces \(device), but the present backups leave that disk out.",
-                remedy: "Keep the replaced disks: `ovm backup restore \(source.shortName) --in-place --keep-disks`.")
+                remedy: RemedyDocument(
+                    text: "Keep the replaced disks.",
+                    commandLine: "Keep the replaced disks: `ovm backup restore \(source.shortName) --in-place --keep-disks`."))
         }
         for disk in present.disks where source.has(disk.virtualDevice) {
             guard disk.hostPath.flatMap(state.volume(atPathOnServers:))?.madeWith != machine.id || disk.access.isShared else { continue }
@@ -352,7 +356,9 @@ package struct MachineRestore {
         if let limit = machine.group.flatMap({ state.groups[$0] })?.quota.memory, read.requirements.memory > limit {
             throw APIRefusal(
                 .conflict, cause: "The machine in the backup has more memory than the whole quota of its group.",
-                remedy: "Raise the quota with `ovm group set`, or give the machine less memory and back it up again.")
+                remedy: RemedyDocument(
+                    text: "Raise the quota, or give the machine less memory and back it up again.",
+                    commandLine: "Raise the quota with `ovm group set`, or give the machine less memory and back it up again."))
         }
         let definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: text, requirements: read.requirements,

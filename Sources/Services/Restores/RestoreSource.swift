@@ -77,7 +77,9 @@ package struct RestoreSource: Sendable {
         throw APIRefusal(
             .notFound,
             cause: "The virtual machine \"\(machine.name)\" has no backup\(identifier.map { " \(APIRefusal.shown($0))" } ?? "").",
-            remedy: "List its backups with `ovm backup ls \(machine.name)`, or make one with `ovm backup run \(machine.name)`.")
+            remedy: RemedyDocument(
+                text: "Choose one of its backups, or make one.",
+                commandLine: "List its backups with `ovm backup ls \(machine.name)`, or make one with `ovm backup run \(machine.name)`."))
     }
 
     // MARK: Reading
@@ -102,6 +104,7 @@ package struct RestoreSource: Sendable {
 
     package func damaged(_ cause: String) -> APIRefusal {
         APIRefusal(
-            .conflict, cause: "The backup \(shortName) cannot be restored. \(cause)", remedy: "Choose another one from `ovm backup ls`.")
+            .conflict, cause: "The backup \(shortName) cannot be restored. \(cause)",
+            remedy: RemedyDocument(text: "Choose another one.", commandLine: "Choose another one from `ovm backup ls`."))
     }
 }

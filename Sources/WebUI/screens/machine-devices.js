@@ -106,7 +106,7 @@ async function makeDisk(form) {
     await new Promise((end) => setTimeout(end, 300));
     volume = await get(`/volumes/${part(name)}`);
   }
-  if (volume.status !== "ready") throw new Problem({ title: "The disk could not be made", detail: volume.cause });
+  if (volume.status !== "ready") throw new Problem({ title: "The disk could not be made", detail: volume.cause, remedy: volume.remedy });
   return volume.path;
 }
 

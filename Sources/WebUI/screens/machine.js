@@ -128,7 +128,7 @@ function StatusCard({ machine, detail, view, canAct }) {
       <${RequestProblem} machine=${machine} />
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
       <${CreationNotes} machine=${machine} />
-      <${Notes} notes=${detail?.notes} />
+      <${Notes} notes=${detail?.notes?.map(({ text }) => text)} />
       <${Overview} machine=${machine} detail=${detail} view=${view} canAct=${canAct}>
         ${command && html`<${Command} key=${command} command=${command} />`}
         ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}

@@ -87,16 +87,6 @@ export const Preview = ({ machine }) => html`
 `;
 
 /**
- * The obstacles of a dry run advise options of the command line. So the form has its own words for a choice that is still open.
- * @param {API.Import} machine @param {Choices} values
- */
-export function obstaclesOf({ obstacles, machines, interfaces }, values) {
-  if (!obstacles.length) return obstacles;
-  if (machines.length > 1 && values.machine === undefined) return ["The package has several machines. Choose one of them."];
-  return interfaces.some(({ network }) => !network) ? ["Choose a network of the pool for each network of the package."] : obstacles;
-}
-
-/**
  * The choices within a package. `machine`: the result of the last dry run.
  * @param {Editing & { file: API.Volume, machine?: API.Import }} props
  */

@@ -18,7 +18,7 @@ import { PlacementPicture } from "../components/picture.js";
 import {
   BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
-import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial, obstaclesOf } from "./new-from-package.js";
+import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
 import { NONE, USUAL, create } from "./new-requests.js";
 
 /** @typedef {import("./new-requests.js").Values} Values */
@@ -297,7 +297,7 @@ function Form({ view, ways }) {
                   </p>
                 `}
               </div>
-              <${Notes} notes=${trial.isShown && !state.problem && obstaclesOf(trial.machine, values)} />
+              <${Notes} notes=${trial.isShown && !state.problem && trial.machine?.obstacles.map(({ text }) => text)} />
               <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
               <${ProblemBox} problem=${!state.problem && trial.problem} />
               <footer>

@@ -7,7 +7,7 @@ import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { beginUpload } from "../base/upload.js";
-import { count, percent, size, storageStatus } from "../base/words.js";
+import { count, percent, size, storageStatus, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs, useReading } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
@@ -155,7 +155,7 @@ function Packages({ view, canAct }) {
             <b>${file.name}</b>
             <span>${file.contents ? count(file.contents.members.length, "disk image") : "Being inspected"}</span>
           </div>
-          <${Status} status=${storageStatus(file.status)} note=${file.cause} />
+          <${Status} status=${storageStatus(file.status)} note=${withRemedy(file.cause, file.remedy)} />
           ${canAct && file.status === "ready" && html`
             <a class="button small" href=${`/ui/new-machine?from=import&package=${part(file.name)}`}>
               Make a machine
@@ -278,7 +278,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
                   <b>${volume.name}</b>
                 </td>
                 <td>
-                  <${Status} status=${storageStatus(volume.status)} note=${volume.cause} />
+                  <${Status} status=${storageStatus(volume.status)} note=${withRemedy(volume.cause, volume.remedy)} />
                   ${kind === "iso" && !volume.approved && html`<span class="badge">not approved</span>`}
                 </td>
                 <td class="number">${volume.sizeMiB ? size(volume.sizeMiB) : "–"}</td>
@@ -379,7 +379,7 @@ function Templates({ view, canAct, canApprove, run }) {
                 <b>${template.name}</b>
                 <span>${template.description || `${size(template.memoryMiB)} of memory, ${count(template.disks.length, "disk")}`}</span>
               </div>
-              <${Status} status=${storageStatus(template.status)} note=${template.cause} />
+              <${Status} status=${storageStatus(template.status)} note=${withRemedy(template.cause, template.remedy)} />
               ${canAct && html`
                 <${Menu}
                   label=${`Actions for ${template.name}`}

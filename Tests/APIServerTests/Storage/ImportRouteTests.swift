@@ -82,6 +82,7 @@ struct ImportRouteTests {
         let unmapped = try #require(try await send(#""dryRun": true"#).made)
         let mapped = try #require(try await send(#""dryRun": true"#, Self.mapping, #""firmware": "bios""#).made)
 
+        #expect(unmapped.obstacles.allSatisfy { !$0.text.contains("--") && $0.whole.contains("--map-network") })
         #expect(unmapped.obstacles.count == 1 && unmapped.interfaces.map(\.network) == [nil, nil])
         #expect(
             mapped.obstacles.isEmpty && mapped.task == nil && mapped.firmware == "bios" && mapped.sizes.map(\.name) == ["small", "large"])

@@ -178,7 +178,8 @@ struct VolumeRouteTests {
             "POST", "/v1/volumes", #"{"name": "cd", "kind": "iso", "upload": {"bytes": 10}}"#)
         let task = try #require(try made.document(VolumeDocument.self).task)
         func cause() async throws -> String? {
-            try await storage.scene.send("GET", "/v1/volumes").document(Page<VolumeDocument>.self).elements.first?.cause
+            let volume = try await storage.scene.send("GET", "/v1/volumes").document(Page<VolumeDocument>.self).elements.first
+            return volume?.cause?.followed(by: volume?.remedy)
         }
 
         await storage.scene.gateway.report([TaskProgress(task: TaskID(task), phase: .receiving, permille: 350)])
@@ -188,7 +189,7 @@ struct VolumeRouteTests {
         #expect(running == nil)
         #expect(
             try await cause() == """
-                The upload was interrupted at 35 %. Run the upload command again, or cancel the upload: `ovm task cancel \(task)`.
+                The upload was interrupted at 35 %. Upload the same file again, or cancel the upload: `ovm task cancel \(task)`.
                 """)
     }
 
@@ -204,7 +205,7 @@ struct VolumeRouteTests {
         let shown = try await storage.show("data")
 
         #expect(before.status == "ready" && list.map(\.status) == ["missing", "ready"] && shown.status == "missing")
-        #expect(shown.cause?.hasSuffix("or delete the disk from the pool: `ovm disk rm data`.") == true, "\(shown.cause ?? "")")
+        #expect(shown.remedy?.whole.hasSuffix("or delete the disk from the pool: `ovm disk rm data`.") == true, "\(shown.cause ?? "")")
     }
 
     @Test("the files of a repository are listed with their volumes; a user sees only known files")

@@ -64,7 +64,7 @@ package enum RawContent {
                 "is a disk image (\(format.rawValue)), not \(isCD ? "an ISO file" : "raw data")",
                 "Make a disk from it with `ovm disk import`, or a template with `ovm template import`.")
         }
-        let advice = "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`)."
+        let advice = "Check that you have the right file, and all of it. To use it as it is, choose the format `raw`."
         guard isCD else {
             guard try isKnownDisk(data) else { throw data.refusal("has no known and complete partition table or file system", advice) }
             return

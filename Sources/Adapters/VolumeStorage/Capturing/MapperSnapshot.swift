@@ -1,6 +1,7 @@
 import AgentPorts
 import CLinuxFiles
 import Glibc
+import PoolModel
 
 /// A temporary `dm-snapshot` of a running guest's disk, for storage that cannot clone.
 ///
@@ -42,7 +43,7 @@ struct MapperSnapshot: StillDisk {
                     .full,
                     """
                     \(SystemText.thisServer) has too little space in \(folder.path) for a temporary snapshot of \(original.path) \
-                    (\(space.free >> 20) MiB free). Free some space there, or stop the machine first.
+                    (\(Mebibytes(wholeIn: space.free)) free). Free some space there, or stop the machine first.
                     """))
         }
         let file = try folder.makeNameless()
@@ -67,8 +68,8 @@ struct MapperSnapshot: StillDisk {
             VolumeError(
                 .full,
                 """
-                The temporary snapshot of \(original.path) is lost, because its store of \(try store.length() >> 20) MiB is full or has \
-                failed. The guest was not affected. Try again when the guest writes less, or make more space in \(folder).
+                The temporary snapshot of \(original.path) is lost, because its store of \(Mebibytes(wholeIn: try store.length())) is full \
+                or has failed. The guest was not affected. Try again when the guest writes less, or make more space in \(folder).
                 """))
     }
 

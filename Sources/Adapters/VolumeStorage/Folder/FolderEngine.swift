@@ -137,8 +137,8 @@ struct FolderEngine: FileEngine {
             VolumeError(
                 .full,
                 """
-                \(place.location) is too full (\(space.free >> 20) MiB free). \(need) \(space.reserve >> 20) MiB must stay free for \
-                running machines. Delete unused disks or ISO files, then try again.
+                \(place.location) is too full (\(Mebibytes(wholeIn: space.free)) free). \(need) \(Mebibytes(wholeIn: space.reserve)) must \
+                stay free for running machines. Delete unused disks or ISO files, then try again.
                 """))
     }
 

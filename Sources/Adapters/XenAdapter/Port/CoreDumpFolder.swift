@@ -1,4 +1,5 @@
 import Glibc
+import PoolModel
 import SystemBasics
 
 /// The folder for memory dumps of ended guests. Only root can read it, because a dump contains all secrets of the guest.
@@ -39,8 +40,8 @@ package struct CoreDumpFolder: Sendable {
         if let free = freeBytes(path), free < needed + Self.reserve {
             throw FileFailure(
                 reason: """
-                    The file system of \(path) has \(free >> 20) MiB free, but the dump needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB. Free some space there for later dumps.
+                    The file system of \(path) has \(Mebibytes(wholeIn: free)) free, but the dump needs \(Mebibytes(wholeIn: needed)) plus \
+                    a reserve of \(Mebibytes(wholeIn: Self.reserve)). Free some space there for later dumps.
                     """)
         }
         let stem = "\(path)/\(name)-\(Self.stamp(time))"

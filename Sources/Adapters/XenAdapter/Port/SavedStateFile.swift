@@ -42,8 +42,8 @@ package struct SavedStateFile: Hashable, Sendable {
         if let free = DraftFile.freeBytes(folder), free < needed + Self.reserve {
             throw FileFailure(
                 reason: """
-                    The folder \(folder) has \(free >> 20) MiB free, but the guest's memory needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB. Free some space there, then try again.
+                    The folder \(folder) has \(Mebibytes(wholeIn: free)) free, but the guest's memory needs \(Mebibytes(wholeIn: needed)) \
+                    plus a reserve of \(Mebibytes(wholeIn: Self.reserve)). Free some space there, then try again.
                     """)
         }
         try file.write(body)

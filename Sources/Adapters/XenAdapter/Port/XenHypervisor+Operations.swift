@@ -199,8 +199,8 @@ extension XenHypervisor {
                 throw XenFailure(
                     what,
                     reason: """
-                        The virtual machine needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
-                        Free some memory on the server.
+                        The virtual machine needs \(Mebibytes(wholeIn: needed << 10)), but Xen has only \(Mebibytes(wholeIn: free << 10)) \
+                        free. Free some memory on the server.
                         """)
             }
             usleep(200_000)

@@ -1,3 +1,5 @@
+import PoolModel
+
 /// Finds the objects of an Oracle VM 2.x repository.
 struct OracleRepositoryReader {
     private static let mounts = "/var/ovs/mount/"
@@ -194,8 +196,8 @@ struct OracleRepositoryReader {
             report(
                 file.path,
                 """
-                The file \(file.path) (\(file.bytes >> 20) MiB) is not used by any virtual machine that was adopted from Oracle VM. Delete \
-                the file only if you are sure that nobody needs it.
+                The file \(file.path) (\(Mebibytes(wholeIn: file.bytes))) is not used by any virtual machine that was adopted from Oracle \
+                VM. Delete the file only if you are sure that nobody needs it.
                 """
             )
         }

@@ -222,8 +222,8 @@ struct OracleVM3Reader {
             report(
                 file.path,
                 """
-                The file \(file.path) (\(file.bytes >> 20) MiB) is not used. If it is the memory of a suspended machine, resume the \
-                machine in Oracle VM and shut it down.
+                The file \(file.path) (\(Mebibytes(wholeIn: file.bytes))) is not used. If it is the memory of a suspended machine, resume \
+                the machine in Oracle VM and shut it down.
                 """)
         }
     }

@@ -30,7 +30,7 @@ package struct MachineDocument: PageElement {
     package var sshUser: String?
     package var firewall: [String]?
     package var cloudInit: CloudInitDocument?
-    package var notes: [String]?
+    package var notes: [RemedyDocument]?
     package var asksForDisplay: Bool?
     package var firmware: String?
     package var os: String?

@@ -65,7 +65,7 @@ package struct ImportDocument: APIObject {
     package var size: String?
     package var sizes: [ImportSizeDocument] = []
     package var notes: [String] = []
-    package var obstacles: [String] = []
+    package var obstacles: [RemedyDocument] = []
     package var task: UInt64?
 
     package static let schema = SchemaNotes(
@@ -85,7 +85,7 @@ package struct ImportDocument: APIObject {
             Field("size", "The chosen size; absent if the package offers no choice."),
             Field("sizes", "The sizes that the package offers, with the default first."),
             Field("notes", "Sentences about everything that is left out or changed."),
-            Field("obstacles", "Sentences about the reasons why the import would be refused. Only a dry run has any."),
+            Field("obstacles", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
             Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
         ])
 

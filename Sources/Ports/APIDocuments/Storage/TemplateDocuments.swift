@@ -4,6 +4,7 @@ package struct TemplateDocument: PageElement {
     package var description: String
     package var status: String
     package var cause: String?
+    package var remedy: RemedyDocument?
     package var task: UInt64?
     package var domainType: String
     package var memoryMiB: Int
@@ -29,6 +30,7 @@ package struct TemplateDocument: PageElement {
             Field(
                 "status", .volumeStatus, "`making` until all its disks are complete, then `ready`. `failed` if a disk could not be made."),
             Field("cause", "A sentence about the cause of a failure; absent if there is none."),
+            Field("remedy", "The advice that follows `cause`; absent if there is none."),
             Field("task", "The task that makes its disks; absent if they are complete."),
             Field("domainType", .domainType, "The type of the domain."),
             Field("memoryMiB", "The memory of new virtual machines."),

@@ -9,6 +9,7 @@ package struct VolumeDocument: PageElement {
     package var sizeMiB: Int
     package var status: String
     package var cause: String?
+    package var remedy: RemedyDocument?
     package var task: UInt64?
     package var uploadTo: String?
     package var sha256: String?
@@ -35,6 +36,7 @@ package struct VolumeDocument: PageElement {
             Field("sizeMiB", "The size, rounded up; 0 until it is known."),
             Field("status", .volumeStatus, "Whether the volume can be used."),
             Field("cause", "A sentence about the cause of a failure; absent if there is none."),
+            Field("remedy", "The advice that follows `cause`; absent if there is none."),
             Field("task", "The task that works on it; absent if there is none."),
             Field(
                 "uploadTo",

@@ -115,7 +115,7 @@ enum AccountWords {
         .hostSettingKey: "`{key}`",
         .hostSettingOfDisk: "{parameters:parameter:and} for disk {device}",
         .hostSettingOfInterface: "{parameters:code:and} for vif {device}",
-        .identityLengthInvalid: "The identity for `--sso` must be 1 to {limit} bytes long. => Correct it.",
+        .identityLengthInvalid: "The identity for single sign-on must be 1 to {limit} bytes long. => Correct it.",
         .identityTaken: """
         This SSO identity already belongs to another account, {account}. => Remove the identity from {account} first[: `ovm account set \
         {account} --sso ''`].{@account-set {account}}
@@ -151,7 +151,7 @@ enum AccountWords {
         """,
         .pathList: "{paths}{incomplete? and others}",
         .permissionMissing: "{requester} has no permission for this change. => Ask an administrator to make the change.",
-        .poolMissing: "The pool does not exist yet. => Run `ovm pool bootstrap` first.{@pool-bootstrap}",
+        .poolMissing: "The pool does not exist yet. => [Run `ovm pool bootstrap`|Create it] first.{@pool-bootstrap}",
         .processorLimit: "{count} virtual CPUs",
         .processorQuotaExceeded: """
         Group "{group}" has a quota of {limit} virtual CPUs. {tooLarge?Virtual|Its running virtual machines use {used}, and virtual} \
@@ -175,8 +175,8 @@ enum AccountWords {
         .roleNeeded:
             "{requester} needs the role `{role}` for this change. => Use an account or token that has this role, or ask an administrator.",
         .scopeTooLow: """
-        Your token has the scope `{scope}`, so it cannot create a credential with a higher one. => Create a token with `--scope {scope}`, \
-        or log in[ with `ovm login`].{@login}
+        Your token has the scope `{scope}`, so it cannot create a credential with a higher one. => Create a token with \
+        [`--scope {scope}`|that scope], or log in[ with `ovm login`].{@login}
         """,
         .secondFactorNeeded: "This account has a second factor. => Enter the code of your authenticator app, or a recovery code.",
         .secondFactorRemoved: "Account {account} no longer has a second factor.",
@@ -222,8 +222,8 @@ enum AccountWords {
         """,
         .singleSignOnChanged: "Account {account} {removed?is no longer allowed to use single sign-on|can now log in with single sign-on}.",
         .singleSignOnHasNoPassword: """
-        Account {account} logs in with single sign-on, so it cannot give itself a password. => Ask an administrator to run `ovm account \
-        password {account}`.{@account-password {account}}
+        Account {account} logs in with single sign-on, so it cannot give itself a password. => Ask an administrator to [run `ovm account \
+        password {account}`|set one].{@account-password {account}}
         """,
         .tagsInRuleNeedManager: """
         You need the role `manager` to use tags in a rule, because tags can also select virtual machines of other groups. => Choose the \

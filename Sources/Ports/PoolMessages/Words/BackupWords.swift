@@ -132,8 +132,8 @@ enum BackupWords {
         """,
         .backupTargetExists: "The backup target \"{name}\" exists already. => Choose another name.",
         .backupTargetFails: """
-        The backup target has failed.{targetDetail? ({targetDetail})| An administrator sees the details[ in `ovm backup status` or `ovm \
-        backup target ls`].}
+        The backup target has failed.{targetDetail? ({targetDetail})| An administrator sees the details in the list of \
+        backup targets.}
         """,
         .backupTargetFull: """
         The backup target is full. No backup was deleted.{targetDetail? ({targetDetail})} => Enlarge the target, or remove other data \

@@ -109,7 +109,7 @@ enum MachineWords {
         .dumpingGuest: "{reason} Server {server} is dumping the guest's memory.",
         .earlyStartNeedsManager: """
         You need the role `manager` for a start order below {order} or a start delay, because they hold back the machines of others. => \
-        Use `--start-order {order}` or higher without a delay, or ask someone with that role.
+        Use [`--start-order {order}`|the start order {order}] or higher without a delay, or ask someone with that role.
         """,
         .guestAskedForReboot: "The guest asked for a reboot.",
         .guestCrashed: "The guest crashed.",
@@ -127,7 +127,7 @@ enum MachineWords {
         memory[, run `ovm vm stop {vm}`|, choose “Stop”].{@vm-stop {vm}}
         """,
         .guestRuns: "The guest runs on server {server}.",
-        .guestStoppedOnServer: "Somebody has shut the guest down with `ovm agent stop-guests` on its server.",
+        .guestStoppedOnServer: "Somebody has shut the guest down with a command on its server.",
         .guestVanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why.",
         .guestWatchdogFired: "The guest hung, and its watchdog has stopped it.",
         .guestWokeUp: "The guest woke up unexpectedly after its memory was saved.",
@@ -255,7 +255,7 @@ enum MachineWords {
         --force`].{@vm-force-stop {vm}}
         """,
         .serverLeftOut: """
-        Server {server} has taken no commands from the pool since somebody ran `ovm pool recover` on another server. => Switch {server} \
+        Server {server} has taken no commands from the pool since somebody recovered the pool on another server. => Switch {server} \
         off, so that none of its virtual machines can run on two servers at once. Then [run `ovm server declare-dead {server}`|choose \
         “Declare dead”] and [`ovm server remove {server}`|“Remove from the pool”]. Afterwards, {server} can join again with an empty data \
         directory.{@server-declare-dead {server}}

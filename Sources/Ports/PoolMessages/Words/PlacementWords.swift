@@ -126,7 +126,7 @@ enum PlacementWords {
         """,
         .memoryLossNeedsForce: """
         Virtual machine {vm} was not changed, because losing more than half of its memory (from {present} to {memory}) could crash it. => \
-        If you accept this risk, add `--force`[: `ovm vm set {vm} --memory {mebibytes}M --force`].{@vm-set {vm}}
+        If you accept this risk, [add `--force`: `ovm vm set {vm} --memory {mebibytes}M --force`|force the change].{@vm-set {vm}}
         """,
         .memoryTooSmallForGuest:
             "Virtual machine {vm} is running, and its guest would crash with only {memory} of memory. => Choose at least {limit} MiB.",
@@ -189,7 +189,7 @@ enum PlacementWords {
         """,
         .shutDownInstance:
             "=> On server {server}, {vm} is running outside the pool's control. Run `xl shutdown {domain}` there, then try again.",
-        .shutdownTimeoutOutOfRange: "The shutdown timeout is out of range. => Choose 1 second to 1 day, or use `--force`.",
+        .shutdownTimeoutOutOfRange: "The shutdown timeout is out of range. => Choose 1 second to 1 day, or [use `--force`|force the stop].",
         .softRule: "{rule?the soft rule \"{rule}\"|a soft placement rule}",
         .softRuleKeepsApart: """
         {rule?the soft rule "{rule}"|a soft placement rule}. That rule says that this machine should not share a server with {vm}{others? \
@@ -231,8 +231,8 @@ enum PlacementWords {
         --force`)], then start the machine.{@vm-force-stop {vm}}
         """,
         .useStableSANPath: """
-        => If the disk is on a SAN, connect each server to it. Then find the disk's stable path with `ovm server show SERVER`, and use \
-        that path in the vm.cfg.{@server-show}
+        => If the disk is on a SAN, connect each server to it. Then find the disk's stable path [with `ovm server show SERVER`|on \
+        the page of a server], and use that path in the vm.cfg.{@server-show}
         """,
         .volumeIsDefective: "cannot use the disk or ISO file \"{volume}\", which {defect}",
         .volumeOfMachineDeleted: "The virtual machine cannot start, because its {kind:noun} \"{volume}\" is being deleted.",

@@ -47,7 +47,7 @@ enum PoolWords {
         There is no task {task}. => The pool keeps only the newest {limit} tasks[, and `ovm task ls` lists them].{@task-ls}
         """,
         .objectChangedMeanwhile: """
-        The object has changed since you read it (version {expected}, now {version}). => Check the current state, then repeat the change.
+        The object has changed since you read it. => Check the current state, then repeat the change.
         """,
         .objectDeletedMeanwhile:
             "The object that you tried to change may have been deleted in the meantime. => Check whether it still exists.",
@@ -109,7 +109,7 @@ enum PoolWords {
         .voterNotConnected: """
         Server {server} is not connected, so it cannot vote. => Choose among the active servers[ of `ovm server ls`].{@server-ls}
         """,
-        .voterReplacementChanged: "The setting --voter-replacement was changed from {former} s to {seconds} s.",
+        .voterReplacementChanged: "The time until a voter is replaced was changed from {former} s to {seconds} s.",
         .voterReplacementOutOfRange:
             "The setting `voter-replacement` must be from 10 seconds to 30 days. => Choose a delay in this range, in whole seconds.",
         .votersChosen: "The chosen voters are now {servers:and}.",

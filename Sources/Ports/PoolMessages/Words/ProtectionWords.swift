@@ -26,7 +26,8 @@ enum ProtectionWords {
         .fenceOrdered: "Server {server} was ordered to give up its protected virtual machines, because {cause:fence}.",
         .guestFrozenByHolder: """
         Server {server} has frozen the guest, because its lease has ended. The guest continues when the server has a lease again. => \
-        Check the network and the shared storage of {server}. If you cannot repair them, read `ovm agent thaw --help` there.
+        Check the network and the shared storage of {server}. If you cannot repair them, [read `ovm agent thaw --help` \
+        there|an administrator can thaw the guests on that server].
         """,
         .holderChanged: """
         {state=ready?The lease holder of server {server} is ready, and {slots?reaches the|reaches no} slots|{state=missing?The lease \

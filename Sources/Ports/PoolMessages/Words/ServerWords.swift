@@ -28,7 +28,7 @@ enum ServerWords {
         and on another server. => Reboot {server} to stop all virtual machines on it.
         """,
         .excludedByRecovery: """
-        Server {server} cannot connect, because `ovm pool recover` has excluded it from the pool. => [Run `ovm server remove \
+        Server {server} cannot connect, because a recovery has excluded it from the pool. => [Run `ovm server remove \
         {server}`|Choose “Remove from the pool”]. Then the server can join again with an empty data directory.{@server-remove {server}}
         """,
         .factsTooLarge: """
@@ -109,11 +109,11 @@ enum ServerWords {
             "Server {server} sent a report from an earlier connection to the pool. => The report was ignored. No action is needed.",
         .restartedAgentDuringMigration: "restarted its agent during the migration",
         .serverAddressInvalid: "The address {address} is invalid. => Enter HOST:PORT in plain ASCII, without spaces.",
-        .serverAddressTaken: "Server {server} already uses {address}. => Use another address: `--{option} HOST:PORT`.",
+        .serverAddressTaken: "Server {server} already uses {address}. => Use another address[: `--{option} HOST:PORT`].",
         .serverBlocked: "The pool cannot use server {server} for now. {cause}",
         .serverExists: """
-        The pool already has a server named {server}. => Choose another name with `--server-name`, or remove the old server[: `ovm server \
-        remove {server}`].{@server-remove {server}}
+        The pool already has a server named {server}. => Choose another name[ with `--server-name`], or remove the old server[: `ovm \
+        server remove {server}`].{@server-remove {server}}
         """,
         .serverHasJoined: "Server {server} joined the pool as server number {number}.",
         .serverHasMachines: """

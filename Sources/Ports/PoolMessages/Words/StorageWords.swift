@@ -151,8 +151,8 @@ enum StorageWords {
         .repositoryLimitReached: "The pool has reached its limit of {limit} repositories. => Remove some first.",
         .repositoryLocationTaken: """
         Repository "{repository}" is already at {location}. => If a server does not see it, mount the storage there[: `ovm storage show \
-        {repository}` lists the servers that see it].{local? If you mean the own storage of another server, add `--server \
-        SERVER`.}{@storage-show {repository}}
+        {repository}` lists the servers that see it].{local? If you mean the own storage of another server, [add `--server \
+        SERVER`|choose that server].}{@storage-show {repository}}
         """,
         .repositoryNotAdded: "Repository \"{repository}\" was not added. {cause}",
         .repositoryOvercommitChanged: "The disks in repository \"{repository}\" may now have {percent} % of its capacity together.",

@@ -90,7 +90,8 @@ package enum MachineText {
         list.add("rules", machine.rules ?? [])
         list.add("task", machine.task.map(String.init))
         list.add("allows", machine.operations.joined(separator: ", "))
-        list.add("warnings", (machine.warnings ?? []).map { "vm.cfg:\($0.line):\($0.column): \($0.message)" } + (machine.notes ?? []))
+        let notes = (machine.notes ?? []).map(\.whole)
+        list.add("warnings", (machine.warnings ?? []).map { "vm.cfg:\($0.line):\($0.column): \($0.message)" } + notes)
         return list
     }
 

@@ -18,7 +18,7 @@ package enum TemplateText {
                 template.approved ? "yes" : "no", template.owner ?? "", template.group ?? "", template.task.map(String.init) ?? "",
                 template.description,
             ]
-            table.add(hasCauses ? cells + [template.cause ?? ""] : cells)
+            table.add(hasCauses ? cells + [template.cause?.followed(by: template.remedy) ?? ""] : cells)
         }
         return table
     }
@@ -28,7 +28,7 @@ package enum TemplateText {
         list.add("name", "\(template.name) (\(template.id))")
         if !template.description.isEmpty { list.add("description", template.description) }
         list.add("status", status: template.status)
-        list.add("cause", template.cause)
+        list.add("cause", template.cause?.followed(by: template.remedy))
         list.add("type", template.domainType)
         list.add("firmware", template.firmware)
         list.add("operating system", template.os)

@@ -20,7 +20,7 @@ package enum VolumeText {
             cells += [size(of: volume), volume.status, volume.repository, users(of: volume).joined(separator: ", ")]
             if hasApprovals { cells.append(volume.kind == "disk" ? "" : volume.approved ? "yes" : "no") }
             cells += [volume.owner ?? "", volume.group ?? "", volume.task.map(String.init) ?? "", volume.path]
-            if hasCauses { cells.append(volume.cause ?? "") }
+            if hasCauses { cells.append(volume.cause?.followed(by: volume.remedy) ?? "") }
             table.add(cells)
         }
         return table
@@ -31,7 +31,7 @@ package enum VolumeText {
         list.add("name", "\(volume.name) (\(volume.id))")
         list.add("kind", volume.kind)
         list.add("status", status: volume.status)
-        list.add("cause", volume.cause)
+        list.add("cause", volume.cause?.followed(by: volume.remedy))
         list.add("size", exactSize(of: volume))
         list.add("repository", volume.repository)
         list.add("path", volume.path)

@@ -158,6 +158,8 @@ struct SessionHandlers: Handlers {
         remedy: askForNewPassword)
     static let noSession = APIRefusal(
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
-        remedy: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
+        remedy: RemedyDocument(
+            text: "Revoke the token instead.",
+            commandLine: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`."))
 
 }

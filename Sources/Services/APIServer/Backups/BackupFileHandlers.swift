@@ -76,7 +76,9 @@ struct BackupFileHandlers: Handlers {
     static func unreadable(_ path: String, of backup: String, detail: String) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "The server cannot read \(APIRefusal.shown(path)) in the backup \(backup.prefix(8)) (\(detail)).",
-            remedy: "Attach the disk to a virtual machine, and read it there: `ovm backup attach \(backup.prefix(8)) VM`.")
+            remedy: RemedyDocument(
+                text: "Attach the disk to a virtual machine, and read it there.",
+                commandLine: "Attach the disk to a virtual machine, and read it there: `ovm backup attach \(backup.prefix(8)) VM`."))
     }
 
     private func source(of request: APIRequest) async throws(APIRefusal) -> Source {
@@ -84,7 +86,8 @@ struct BackupFileHandlers: Handlers {
         guard backup.stored.subject.kind != .pool else {
             throw APIRefusal(
                 .conflict, cause: "The backup \(backup.stored.id.prefix(8)) describes a pool, and has no files of a guest.",
-                remedy: "Choose the backup of a machine from `ovm backup ls`.")
+                remedy: RemedyDocument(
+                    text: "Choose the backup of a machine.", commandLine: "Choose the backup of a machine from `ovm backup ls`."))
         }
         guard let port = api.backups, let access = await port.access(to: backup.target) else { throw Self.missing(backup) }
         let path = (request.query["path"] ?? "").utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }

@@ -84,7 +84,7 @@ extension RoomDocument {
                 name: server.name.text, hasRoom: server.hasRoom, isNeededForMajority: needed.contains(server.name),
                 protectedCount: server.protected.count, unprotectedCount: server.unprotected.count, misfitCount: server.misfits.count,
                 misfits: server.misfits.prefix(20).map {
-                    MisfitDocument(name: $0.name.text, memoryMiB: $0.memory.count, cause: $0.reason.words)
+                    MisfitDocument(name: $0.name.text, memoryMiB: $0.memory.count, cause: $0.reason.advice.text)
                 })
         }
         let slots = state.obstacleToFencing
@@ -107,6 +107,6 @@ extension BalanceDocument {
                 BalanceMoveDocument(
                     machine: $0.name.text, memoryMiB: $0.memory.count, source: $0.sourceName.text, target: $0.targetName.text,
                     gainPermille: $0.gain)
-            }, missing: balance.missing.isEmpty ? nil : balance.missing, restsBecause: state.reasonAgainstBalance?.words)
+            }, missing: balance.missing.isEmpty ? nil : balance.missing, restsBecause: state.reasonAgainstBalance?.advice.text)
     }
 }

@@ -99,8 +99,11 @@ extension EventListDocument {
 
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
-            .gone, cause: "Some of the events since log entry \(since) are no longer stored.",
-            remedy: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
+            .gone, cause: "Some of the requested events are no longer stored.",
+            remedy: RemedyDocument(
+                text: "Begin at a later moment.",
+                commandLine: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`)."
+            ))
         refusal.problem.firstIndex = first.number
         return refusal
     }

@@ -188,7 +188,8 @@ package struct APIRequest: Sendable {
         guard reason.utf8.count <= APILimits.reasonBytes else {
             throw APIRefusal(
                 .tooLarge, cause: "The reason is longer than \(APILimits.reasonBytes) bytes.",
-                remedy: "Shorten the reason (`--reason`, or the header \(APIHeader.reason)).")
+                remedy: RemedyDocument(
+                    text: "Shorten the reason.", commandLine: "Shorten the reason (`--reason`, or the header \(APIHeader.reason))."))
         }
         return reason
     }

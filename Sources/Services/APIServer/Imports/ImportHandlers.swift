@@ -30,7 +30,7 @@ struct ImportHandlers: Handlers {
         var document = plan.document
         guard wanted.dryRun != true else {
             let refusal = try await writes.refusal(of: .createMachine(definition), for: request)
-            document.obstacles = [plan.obstacle, refusal.map(Self.explained)].compactMap { $0?.problem.whole }
+            document.obstacles = [plan.obstacle, refusal.map(Self.explained)].compactMap { $0?.problem.advice }
             return Reply(document, read)
         }
         if let obstacle = plan.obstacle { throw obstacle }

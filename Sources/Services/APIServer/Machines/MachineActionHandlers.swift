@@ -89,7 +89,7 @@ struct MachineActionHandlers: Handlers {
         guard case .task(let id) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
-                remedy: ListHint.tasks.remedy { "Check the tasks with \($0)." })
+                remedy: ListHint.tasks.remedy("Check the tasks.") { "Check the tasks with \($0)." })
         }
         let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
             TaskBegunDocument(task: TaskDocument(try state.task(atPath: id.description), state))

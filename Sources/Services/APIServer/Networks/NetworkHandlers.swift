@@ -144,7 +144,7 @@ extension NetworkDocument {
             found.append(
                 """
                 Some interfaces are older than the range, and have no address from it. The filter drops their packets if they use one. \
-                Give them one with `ovm vm nic set VM NUMBER --ip auto`, or `--ip ADDRESS`.
+                Give each of these interfaces an address.
                 """)
         }
         let reserved = state.serverAddresses(in: network) + network.nameServers

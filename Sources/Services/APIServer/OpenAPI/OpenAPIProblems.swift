@@ -58,7 +58,7 @@ enum OpenAPIProblems {
         case .internalError:
             APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
-                remedy: ListHint.tasks.remedy { "Check the tasks with \($0)." })
+                remedy: ListHint.tasks.remedy("Check the tasks.") { "Check the tasks with \($0)." })
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])
         }
@@ -133,7 +133,7 @@ enum OpenAPIProblems {
     // MARK: Refusals of the state machine
 
     private static let forbidden = PoolRefusal(.notAllowed, .roleNeeded(requester: Message.requesterAccount(account: "vera"), role: "user"))
-    private static let preconditionFailed = PoolRefusal(.changedMeanwhile, .objectChangedMeanwhile(expected: 93, version: 117))
+    private static let preconditionFailed = PoolRefusal(.changedMeanwhile, .objectChangedMeanwhile)
     private static let keyReused = PoolRefusal(.idempotencyKeyReused, .keyUsedForOtherRequest)
     /// Refusals because the machine's server lacks a resource, by operation.
     private static let rooms: [String: PoolRefusal] = [

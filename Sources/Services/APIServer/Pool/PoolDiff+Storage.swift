@@ -11,9 +11,9 @@ extension PoolDiff {
         "id", "status", "task", "capacityMiB", "freeMiB", "canClone", "servers", "volumeCount", "allocatedMiB", "binMiB",
     ]
     private static let foreignVolumeFields: Set = [
-        "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith", "formerUse",
+        "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith", "formerUse", "remedy",
     ]
-    private static let foreignTemplateFields: Set = ["id", "task", "status", "cause", "disks"]
+    private static let foreignTemplateFields: Set = ["id", "task", "status", "cause", "remedy", "disks"]
 
     mutating func compareStorage() throws(APIRefusal) {
         try compareRepositories()

@@ -247,7 +247,7 @@ extension ChangeEntryDocument {
     fileprivate init(_ step: PoolStep, _ event: PoolEvent?, _ state: PoolView) {
         self.init(
             index: step.index.number, time: APITime(step.time), principal: state.shown(principal: step.principal),
-            reason: step.reason.isEmpty ? nil : step.reason, kind: event?.kind, message: event?.message.words)
+            reason: step.reason.isEmpty ? nil : step.reason, kind: event?.kind, message: event?.message.advice.text)
     }
 }
 

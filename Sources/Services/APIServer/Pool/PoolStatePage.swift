@@ -182,7 +182,7 @@ extension PoolStateDocument {
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
-                .notFound, cause: "Log entry \(state.appliedIndex) is from before the pool was set up.",
+                .notFound, cause: "That moment is from before the pool was set up.",
                 remedy: "Request a later log entry."
             )
         }

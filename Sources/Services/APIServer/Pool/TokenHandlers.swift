@@ -73,7 +73,9 @@ struct TokenHandlers: Handlers {
     static var authorityIsReplaced: APIRefusal {
         APIRefusal(
             .conflict, cause: "Join tokens cannot be created while the pool's certificate authority is being replaced.",
-            remedy: "Try again in a few minutes, when `ovm pool authority show -o json` reports `isBeingReplaced: false`.")
+            remedy: RemedyDocument(
+                text: "Try again in a few minutes.",
+                commandLine: "Try again in a few minutes, when `ovm pool authority show -o json` reports `isBeingReplaced: false`."))
     }
 
     func revokeToken(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
@@ -127,7 +129,9 @@ extension TokenCreatedDocument {
     static func createdBefore(_ id: TokenID) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "An earlier attempt of this request already created join token \(id). The token cannot be shown again.",
-            remedy: "Revoke it with DELETE /v1/tokens/\(id), then repeat the request with a new \(APIHeader.idempotencyKey).")
+            remedy: RemedyDocument(
+                text: "Revoke it, then create another one.",
+                commandLine: "Revoke it with DELETE /v1/tokens/\(id), then repeat the request with a new \(APIHeader.idempotencyKey)."))
     }
 }
 

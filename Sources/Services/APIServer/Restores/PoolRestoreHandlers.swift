@@ -57,7 +57,9 @@ struct PoolRestoreHandlers: Handlers {
         guard !objects.isEmpty else {
             throw APIRefusal(
                 .conflict, cause: "The target \(APIRefusal.shown(wanted.target)) has no backups of another pool.",
-                remedy: "Check the address of the target. To restore a machine of this pool, use `ovm backup restore`.")
+                remedy: RemedyDocument(
+                    text: "Check the address of the target. To restore a machine of this pool, choose one of its backups.",
+                    commandLine: "Check the address of the target. To restore a machine of this pool, use `ovm backup restore`."))
         }
         if wanted.next == nil, wanted.dryRun != true { try await deleteFailedMachines(among: objects, request) }
         let survivors = try await SurvivingFiles.find(in: try await state(request), for: request, api)

@@ -41,7 +41,9 @@ struct RestoreHandlers: Handlers {
             guard let machine = source.namesake(in: state), source.belongs(to: machine, state) else {
                 throw APIRefusal(
                     .conflict, cause: "The pool no longer has the virtual machine of the backup \(source.shortName).",
-                    remedy: "Restore the backup as a new machine: `ovm backup restore \(source.shortName) --as NAME`.")
+                    remedy: RemedyDocument(
+                        text: "Restore the backup as a new machine.",
+                        commandLine: "Restore the backup as a new machine: `ovm backup restore \(source.shortName) --as NAME`."))
             }
             return try restore.replace(machine, keepsDisks: wanted.keepDisks == true)
         }
@@ -80,7 +82,7 @@ struct RestoreHandlers: Handlers {
             let documents = tests.map { name, test in
                 RestoreTestDocument(
                     vm: name.text, backup: test.backup.isEmpty ? nil : test.backup, testedAt: APITime(milliseconds: test.time.milliseconds),
-                    cause: test.failure?.words)
+                    cause: test.failure?.advice.text)
             }
             return Page(documents, next: next?.text)
         }
@@ -107,7 +109,8 @@ struct RestoreHandlers: Handlers {
     private static func withoutMachine(_ source: RestoreSource) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "The backup \(source.shortName) has a disk without a virtual machine.",
-            remedy: "Restore it as a new disk: `ovm backup restore \(source.shortName)`.")
+            remedy: RemedyDocument(
+                text: "Restore it as a new disk.", commandLine: "Restore it as a new disk: `ovm backup restore \(source.shortName)`."))
     }
 
     private func machine(_ name: String, _ request: APIRequest) async throws(APIRefusal) -> VirtualMachine {

@@ -12,7 +12,9 @@ extension RestoreSource {
         guard source.backup.subject.kind != .pool else {
             throw APIRefusal(
                 .conflict, cause: "The backup \(source.shortName) describes a pool, and not a virtual machine.",
-                remedy: "Choose the backup of a machine. `ovm pool restore` restores a pool.")
+                remedy: RemedyDocument(
+                    text: "Choose the backup of a machine.",
+                    commandLine: "Choose the backup of a machine. `ovm pool restore` restores a pool."))
         }
         return source
     }

@@ -29,10 +29,10 @@ struct PresentVolumeStatus: Handlers {
                 guard let index = known[file] else { continue }
                 let noun = volumes[index].kind == VolumeKind.iso.rawValue ? "iso" : "disk"
                 volumes[index].status = VolumeStatusWord.missing.rawValue
-                volumes[index].cause = """
-                    The file \(volumes[index].path) does not exist. Restore it from a backup, or delete the \
-                    \(noun == "iso" ? "ISO file" : "disk") from the pool: `ovm \(noun) rm \(volumes[index].name)`.
-                    """
+                volumes[index].cause = "The file \(volumes[index].path) does not exist."
+                volumes[index].remedy = RemedyDocument(
+                    "Restore it from a backup, or delete the \(noun == "iso" ? "ISO file" : "disk") from the pool",
+                    command: "\(noun) rm \(volumes[index].name)", action: "\(noun)-rm", target: volumes[index].name)
             }
         }
     }
@@ -43,10 +43,10 @@ struct PresentVolumeStatus: Handlers {
         let paused = await api.pool.taskProgress().filter { $0.phase == .uploadPaused }
         for index in volumes.indices where volumes[index].uploadTo != nil {
             guard let progress = paused.first(where: { $0.task.number == volumes[index].task }) else { continue }
-            volumes[index].cause = """
-                The upload was interrupted at \((progress.permille ?? 0) / 10) %. Run the upload command again, or cancel the upload: \
-                `ovm task cancel \(progress.task)`.
-                """
+            volumes[index].cause = "The upload was interrupted at \((progress.permille ?? 0) / 10) %."
+            volumes[index].remedy = RemedyDocument(
+                "Upload the same file again, or cancel the upload", command: "task cancel \(progress.task)", action: "task-cancel",
+                target: progress.task.description)
         }
     }
 }

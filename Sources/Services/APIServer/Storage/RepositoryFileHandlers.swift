@@ -41,7 +41,9 @@ struct RepositoryFileHandlers: Handlers {
         guard read.document.0.isComplete else {
             throw APIRefusal(
                 .forbidden, cause: "The bin has the disks of all groups, so this account may not see it.",
-                remedy: "Ask someone with the role `manager` to run `ovm disk restore NAME`.")
+                remedy: RemedyDocument(
+                    text: "Ask someone with the role `manager` to restore the disk.",
+                    commandLine: "Ask someone with the role `manager` to run `ovm disk restore NAME`."))
         }
         do throws(VolumeError) { return (read, try await api.volumes.bin(of: read.document.1.place)) } catch { throw APIRefusal(error) }
     }

@@ -169,7 +169,8 @@ struct UploadHandlers: Handlers {
         APIRefusal(
             .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
             remedy: cause.isEmpty
-                ? ListHint.volumes.remedy { "To see whether the file is complete, send \($0)." } : RemedyDocument(text: cause.words))
+                ? ListHint.volumes.remedy("Check whether the file is complete.") { "To see whether the file is complete, use \($0)." }
+                : cause.advice)
     }
 
     /// Takes a seat for a request that sends a part of a file, or is passed on. Each one needs memory or a connection.

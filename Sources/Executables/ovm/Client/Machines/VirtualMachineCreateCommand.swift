@@ -229,7 +229,7 @@ struct NewMachine {
     /// Waits for the disks, and for the start, and prints the virtual machine.
     func show(_ client: PoolClient, _ console: Console) async throws {
         let name = made.machine.name
-        Console.warn((made.notes ?? []) + (made.machine.notes ?? []))
+        Console.warn((made.notes ?? []) + (made.machine.notes ?? []).map(\.whole))
         let arrival = NetworkText.arrival(of: made.machine)
         guard isAwaited else {
             return try console.confirm(

@@ -303,7 +303,7 @@ private struct DeviceChangeRun {
                 }
                 try console.confirm(machine, MachineDevices.confirmation(done, of: machine, showing: kind))
             }
-            if kind == .interfaces { Console.warn(machine.notes) }
+            if kind == .interfaces { Console.warn(machine.notes?.map(\.whole)) }
             if let note = noted.note { Console.note(TextTable.printable(note) + "\n") }
         }
     }

@@ -71,7 +71,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 let result =
                     changed.nextStart == nil ? "has the new configuration" : "gets the new configuration at its next stop or reboot"
                 try console.confirm(changed, "\(changed.name) \(result).")
-                Console.warn(changed.notes)
+                Console.warn(changed.notes?.map(\.whole))
             } catch ClientError.problem(let problem) {
                 guard problem.refusal != PoolRefusalType.changedMeanwhile.rawValue else { throw draft.reportConflict() }
                 defer { draft.explain() }

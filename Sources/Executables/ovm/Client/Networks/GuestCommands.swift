@@ -81,7 +81,7 @@ struct VirtualMachineFirewallCommand: AsyncParsableCommand {
                     try await client.machine(name)
                 }
             try console.confirm(machine, NetworkText.firewall(of: machine).map(TextTable.printable).joined(separator: "\n"))
-            Console.warn(machine.notes)
+            Console.warn(machine.notes?.map(\.whole))
         }
     }
 }
@@ -139,7 +139,7 @@ struct VirtualMachineCloudInitCommand: AsyncParsableCommand {
                 let machine = try await client.call(NetworkAPI.changeCloudInit, name, body: try settings.request())
                 let moment = machine.server == nil ? "at its next start" : "after `ovm vm reboot \(name)`"
                 try console.confirm(machine, "The cloud-init settings of \(name) are stored. The guest reads them \(moment).")
-                Console.warn(machine.notes)
+                Console.warn(machine.notes?.map(\.whole))
             }
         }
     }

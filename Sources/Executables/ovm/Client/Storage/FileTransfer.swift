@@ -59,7 +59,9 @@ struct FileTransfer {
             let noun = kind == "iso" ? "ISO file" : "uploaded file"
             let state =
                 ["deleting": "being deleted", "making": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
-            Console.complain(TextTable.printable(volume.cause ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
+            Console.complain(
+                TextTable.printable(
+                    volume.cause?.followed(by: volume.remedy) ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
             throw ExitCode(1)
         }
         return volume

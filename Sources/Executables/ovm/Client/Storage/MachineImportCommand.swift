@@ -46,7 +46,7 @@ struct MachineImportCommand: AsyncParsableCommand {
                 let machine = try await client.importMachine(request(package))
                 try console.show(machine) { ImportText.properties(of: machine) }
                 if console.answers.isForPeople { Console.warn(machine.notes) }
-                for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle)) }
+                for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
                 guard machine.obstacles.isEmpty else { throw ExitCode(1) }
                 return
             }
