@@ -103,7 +103,7 @@ function GroupDialog({ group, onClose }) {
     const name = form.get("name");
     /** @type {API.ChangeGroup} */
     const limits = {
-      memoryLimitMiB: ifChanged(Number(form.get("memory")) * 1024, group?.memoryLimitMiB ?? 0),
+      memoryLimitMiB: ifChanged(Number(form.get("memory")), group?.memoryLimitMiB ?? 0),
       virtualCPULimit: ifChanged(Number(form.get("cpus")), group?.virtualCPULimit ?? 0),
       diskLimitMiB: ifChanged(Number(form.get("disk")), group?.diskLimitMiB ?? 0),
     };
@@ -117,13 +117,13 @@ function GroupDialog({ group, onClose }) {
       onClose=${onClose}
       onSubmit=${submit}>
       <${Field} label="Name" name="name" value=${group?.name} required data-focus />
-      <${Field}
-        label="Memory limit in GiB"
+      <${SizeField}
+        label="Memory limit"
         name="memory"
-        type="number"
-        min="0"
-        value=${(group?.memoryLimitMiB ?? 0) / 1024}
-        help="For all its running machines together. 0 is no limit."
+        unit="g"
+        least=${0}
+        value=${group?.memoryLimitMiB}
+        help="For all its running machines together. Empty: no limit."
       />
       <${Field} label="Limit of virtual CPUs" name="cpus" type="number" min="0" value=${group?.virtualCPULimit ?? 0} />
       <${SizeField}
