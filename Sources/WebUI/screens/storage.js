@@ -379,6 +379,7 @@ function Templates({ view, canAct, canApprove, run }) {
                 <b>${template.name}</b>
                 <span>${template.description || `${size(template.memoryMiB)} of memory, ${count(template.disks.length, "disk")}`}</span>
               </div>
+              ${!template.approved && html`<span class="badge">not approved</span>`}
               <${Status} status=${storageStatus(template.status)} note=${withRemedy(template.cause, template.remedy)} />
               ${canAct && html`
                 <${Menu}
