@@ -23,6 +23,12 @@ const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 const isBad = (event) => BAD.test(event.kind) || (event.code === "machine-has-status" && event.arguments?.status === "Error");
 
 /**
+ * The pool stores a rename under both names, because people search for either of them.
+ * @param {API.Event} event @param {API.Event | undefined} last
+ */
+const isRepetition = (event, last) => event.index === last?.index && event.kind === last.kind && event.message === last.message;
+
+/**
  * An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time.
  * @extends {Component<{ event: API.Event, today: string }>}
  */
@@ -67,7 +73,7 @@ export function EventList({ query = {}, version, limit = 200 }) {
   );
   // The events of an earlier search must not look like the answer to a refused one.
   if (!value || problem?.status === 400) return problem ? html`<${ProblemBox} problem=${problem} />` : html`<div class="skeleton"></div>`;
-  const events = value.events.filter((event) => !view.isPast || event.index <= view.index);
+  const events = value.events.filter((event, at, all) => (!view.isPast || event.index <= view.index) && !isRepetition(event, all[at - 1]));
   if (!events.length)
     return html`
       <${Empty} icon="history" title="No events">

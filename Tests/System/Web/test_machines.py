@@ -263,5 +263,6 @@ def test_a_renamed_machine_keeps_its_page(tab, pool):
     page.get_by_label("Name", exact=True).fill("after01")
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("heading", name="after01", exact=True)).to_be_visible()
+    expect(screen.open("history").get_by_text("before01 was renamed")).to_have_count(1)
     pool.run("vm", "delete", "after01", "--yes")
     screen.check()
