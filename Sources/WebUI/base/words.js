@@ -44,6 +44,12 @@ export function readSize(text, unit) {
   return Math.round(Number(found[1].replace(",", ".")) * factor);
 }
 
+/**
+ * Such a server can take no machine, so nothing on it counts as free.
+ * @param {API.Server} server
+ */
+export const isLost = (server) => ["dead", "fenced", "unreachable"].includes(server.status);
+
 /** @param {number} share */
 export const percent = (share) => `${Math.floor(share * 100)} %`;
 

@@ -1,7 +1,7 @@
 // Pictures of memory: one bar for each server, one block for each machine.
 import { Component, html } from "../base/preact.js";
 import { part } from "../base/api.js";
-import { count, machineStatus, size, withRemedy } from "../base/words.js";
+import { count, isLost, machineStatus, size, withRemedy } from "../base/words.js";
 import { Icon } from "./icon.js";
 import { RemedyButton } from "./remedy.js";
 
@@ -132,6 +132,7 @@ export class MemoryBar extends Component {
   render({ server, machines, widest }) {
     const total = server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 1;
     const free = server.free.memoryMiB;
+    const rest = `${size(free)} ${isLost(server) ? "out of use" : "free"}`;
     const used = machines.reduce((sum, machine) => sum + memory(machine), 0);
     const other = Math.max(0, total - free - used);
     const pixels = (/** @type {number} */ mebibytes) => (this.pixels * mebibytes) / widest;
@@ -145,8 +146,8 @@ export class MemoryBar extends Component {
           `)}
           ${other > 0 && html`<div class="block other" style=${{ flexGrow: other }} title=${`${size(other)} reserved`}></div>`}
           ${free > 0 && html`
-            <div class="free" style=${{ flexGrow: free }} title=${`${size(free)} free`}>
-              ${pixels(free) >= 100 && html`<span>${size(free)} free</span>`}
+            <div class="free" style=${{ flexGrow: free }} title=${rest}>
+              ${pixels(free) >= 100 && html`<span>${rest}</span>`}
             </div>
           `}
         </div>

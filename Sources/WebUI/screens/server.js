@@ -5,7 +5,7 @@ import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { bandwidth, count, digits, serverStatus, size, withRemedy } from "../base/words.js";
+import { bandwidth, count, digits, isLost, serverStatus, size, withRemedy } from "../base/words.js";
 import { maintenanceNote, rebootNote } from "../base/maintenance.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
@@ -245,9 +245,9 @@ export function ServerScreen({ name }) {
       <${MemoryBar} server=${server} machines=${machines} widest=${total} />
       <${Facts}
         facts=${[
-          ["Memory", `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
-          ["Virtual CPUs", `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
-          ["Network", bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
+          ["Memory", isLost(server) ? size(server.capacity.memoryMiB) : `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
+          ["Virtual CPUs", isLost(server) ? digits(server.capacity.virtualCPUs) : `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
+          ["Network", isLost(server) ? undefined : bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
           ["Lease", leaseNote(server.lease)],
           ["Reboot", rebootNote(server)],
           ["Domains that the pool did not start", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],

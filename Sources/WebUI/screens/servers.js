@@ -5,7 +5,7 @@ import { part, request } from "../base/api.js";
 import { rebootNote } from "../base/maintenance.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, percent, serverStatus, size } from "../base/words.js";
+import { count, digits, isLost, percent, serverStatus, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
@@ -17,7 +17,7 @@ import { Balance, Failures } from "./capacity.js";
 /** @param {API.Server} server @param {keyof API.Resources} field */
 const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
 /** @param {{ server: API.Server, field: keyof API.Resources, free: string }} props */
-const Load = ({ server, field, free }) => html`
+const Load = ({ server, field, free }) => isLost(server) ? "–" : html`
   <span class="load">
     <span class="share" aria-hidden="true">
       <span style=${{ width: percent(used(server, field)).replace(" ", "") }}></span>

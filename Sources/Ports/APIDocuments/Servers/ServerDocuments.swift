@@ -66,7 +66,7 @@ package struct ServerDocument: PageElement {
             Field("session", "The last run of the agent. Absent until the agent has opened its first session."),
             Field("facts", "The hardware and the hypervisor. Absent until the agent has opened its first session."),
             Field("capacity", "The resources for all virtual machines together."),
-            Field("free", "The free part of the capacity."),
+            Field("free", "The part of the capacity that no machine reserves. Only an active server offers it."),
             Field("overcommittedMiB", "The reserved memory above the capacity, in MiB; absent if there is none."),
             Field("lease", "The lease for protected virtual machines. Absent if the pool has no leases, and for a witness."),
             Field("machineCount", "The number of virtual machines that are placed on this server."),

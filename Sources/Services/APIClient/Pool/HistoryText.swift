@@ -17,7 +17,7 @@ package enum HistoryText {
         for server in state.servers {
             servers.add([
                 server.name, server.status, ServerText.roles(of: server, separator: ","), String(server.machineCount),
-                QuantityText.memory(mebibytes: server.capacity.memoryMiB), QuantityText.memory(mebibytes: server.free.memoryMiB),
+                QuantityText.memory(mebibytes: server.capacity.memoryMiB), ServerText.free(on: server),
             ])
         }
         var blocks: [any StyledText] = [list, servers]

@@ -17,7 +17,7 @@ package enum ServerText {
                 server.isVoter == true ? "yes" : "", String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), free(on: server),
                 server.facts?.hypervisor ?? "-", server.session?.agentVersion ?? "-", MaintenanceText.reboot(of: server) ?? "",
-                server.apiAddress, String(server.capacity.virtualCPUs), String(server.free.virtualCPUs),
+                server.apiAddress, String(server.capacity.virtualCPUs), freeProcessors(on: server),
                 server.facts?.processor?.model ?? "-",
                 server.peerAddress, String(server.id),
             ])
@@ -62,7 +62,7 @@ package enum ServerText {
         }
         list.add(
             "unmanaged domains", (server.unmanagedDomains ?? []).map { "\($0.machine) (domain \($0.domain)): not started by the pool" })
-        list.add("free", text(of: server.free))
+        if !isLost(server) { list.add("free", text(of: server.free)) }
         if let missing = server.overcommittedMiB {
             let excess = QuantityText.memory(mebibytes: missing)
             list.add("overcommitted", "the reserved memory exceeds the capacity by \(excess); no virtual machine can start on this server")
@@ -73,8 +73,14 @@ package enum ServerText {
         return list
     }
 
+    /// Such a server can take no machine, so nothing on it counts as free.
+    private static func isLost(_ server: ServerDocument) -> Bool { ["dead", "fenced", "unreachable"].contains(server.status) }
+
+    static func freeProcessors(on server: ServerDocument) -> String { isLost(server) ? "-" : String(server.free.virtualCPUs) }
+
     /// The free memory. It is negative if more memory is reserved than the server has.
     package static func free(on server: ServerDocument) -> String {
+        guard !isLost(server) else { return "-" }
         guard let missing = server.overcommittedMiB else { return QuantityText.memory(mebibytes: server.free.memoryMiB) }
         return "-" + QuantityText.memory(mebibytes: missing)
     }

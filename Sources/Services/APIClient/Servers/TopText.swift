@@ -42,7 +42,7 @@ package enum TopText {
                 server.name, server.status, String(server.machineCount), QuantityText.memory(mebibytes: use.used.memoryMiB),
                 percent(use.share(.memory)), String(use.used.virtualCPUs), percent(use.share(.cpu)),
                 QuantityText.rate(kilobits: use.used.networkKbps), percent(share(use.used.networkKbps, of: server.capacity.networkKbps)),
-                ServerText.free(on: server), String(server.free.virtualCPUs),
+                ServerText.free(on: server), ServerText.freeProcessors(on: server),
             ])
         }
         return table
