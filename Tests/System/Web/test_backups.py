@@ -91,11 +91,14 @@ def test_from_the_first_target_to_a_restored_pool(browser, small_pool, tmp_path)
     expect(page.get_by_role("row").filter(has_text="clinic")).to_contain_text("Good", timeout=SLOW)
     assert not findings(page)
 
+    pool.run("group", "create", "lab")
     page.get_by_role("link", name="clinic").click()
     choose(page, "Actions for backup", "Restore")
     page.get_by_label("Name of the new machine").fill("copy")
+    page.get_by_role("dialog").get_by_label("Group", exact=True).select_option("lab")
     answer(page, "Restore")
     await_restore(page)
+    assert json.loads(pool.run("vm", "show", "copy", "-o", "json"))["group"] == "lab"
     assert disks(pool, "copy")[0].read_bytes() == content
 
     disks(pool, "clinic")[0].write_bytes(bytes(len(content)))
