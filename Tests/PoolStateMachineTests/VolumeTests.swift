@@ -137,6 +137,25 @@ struct VolumeTests {
         #expect(pool.scene.state.storageJobs[task]?.subject == .make(disk.id, .imported(from: .numbered(package.id), member: "m.vmdk")))
     }
 
+    @Test("a failed import deletes its machine unless that is locked, and keeps its package", arguments: [false, true])
+    func undoesImport(isLocked: Bool) throws {
+        var pool = try StorageScene()
+        let member = PackageMember(name: "m", format: .raw, length: 1, size: Mebibytes(1))
+        try pool.makeVolume("ova", .upload(bytes: 3, nil), kind: .package, size: 1, contents: PackageContents(members: [member]))
+        let first = try StorageScene.volume("first", .imported(from: try StorageScene.reference("ova"), member: "m"))
+        let definition = try StorageScene.machine("erp", new: [first, try StorageScene.volume("empty")])
+        pool.scene.apply(.createMachine(definition))
+        let task = try #require(pool.scene.state.storageJobs.keys.first)
+        pool.scene.apply(.machine(.named(definition.name), .lock(isLocked)))
+
+        pool.scene.report(task, .done(StorageFindings()))
+        pool.scene.report(task, .failed(cause: .foreign("full")))
+
+        #expect((pool.scene.state.machine(named: definition.name) != nil) == isLocked)
+        #expect(try (pool.volume("first").state == .ready) == isLocked)
+        #expect(try pool.volume("ova").state == .ready && pool.task(task).state == .failed)
+    }
+
     @Test("a package with too many or too long names is refused, whatever its server reports")
     func limitsContents() throws {
         var pool = try StorageScene()

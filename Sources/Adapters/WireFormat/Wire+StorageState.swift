@@ -212,6 +212,7 @@ extension WireStorageJobState {
         attempt = Int64(job.attempt)
         isCancelled = job.isCancelled
         isSnapshot = job.isSnapshot
+        isImport = job.isImport
         if let known = job.onlyServer { onlyServer = known.number }
         if let known = job.failure { failure = WireMessage(known) }
     }
@@ -226,6 +227,7 @@ extension WireStorageJobState {
             onlyServer: hasOnlyServer ? try WireField.server(onlyServer, "storage_job.only_server") : nil,
             failure: hasFailure ? try failure.model() : nil)
         job.isSnapshot = isSnapshot
+        job.isImport = isImport
         return job
     }
 }

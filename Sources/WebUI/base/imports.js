@@ -6,7 +6,7 @@ import { go } from "./route.js";
 
 /**
  * `machine`: its number. `keepsFile`: other machines still need the package.
- * @typedef {{ machine: number, task?: number, file: string, keepsFile: boolean, start: boolean }} Begun
+ * @typedef {{ machine?: number, name: string, task?: number, file: string, keepsFile: boolean, start: boolean }} Begun
  */
 
 const PLACE = "imports";
@@ -20,15 +20,14 @@ function store(imports) {
 }
 
 /** @param {Begun} ended @param {boolean} isDone */
-async function end({ machine: id, task, file, keepsFile, start }, isDone) {
-  const machine = now.machines.get(id);
+async function end({ machine: id, name, task, file, keepsFile, start }, isDone) {
+  const machine = id === undefined ? undefined : now.machines.get(id);
   if (isDone) {
     if (machine && start) act(machine, "start");
     if (!keepsFile) await request("DELETE", `/volumes/${part(file)}`);
-  } else if (machine) {
-    // The package stays, so the next attempt needs no upload.
-    if (location.pathname === `/ui/vms/${part(machine.name)}`) go(`/ui/new-machine?from=import&package=${part(file)}&failed=${task}`);
-    await request("DELETE", `/vms/${part(machine.name)}`, { query: { disks: "true" }, reason: "The import did not complete." });
+  } else if (location.pathname === `/ui/vms/${part(name)}`) {
+    // The pool has deleted the machine. The package stays, so the next attempt needs no upload.
+    go(`/ui/new-machine?from=import&package=${part(file)}&failed=${task}`);
   }
 }
 
@@ -37,7 +36,7 @@ function check() {
     const task = now.tasks.get(one.task);
     if (one.task && !(now.isComplete && task?.endedAt)) continue;
     store(begun.filter((other) => other !== one));
-    // After a refusal, the lists still show the machine or the package, and people can delete it there.
+    // After a refusal, the list still shows the package, and people can delete it there.
     end(one, !task || task.status === "done").catch(() => {});
   }
 }

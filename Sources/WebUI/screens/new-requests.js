@@ -96,7 +96,7 @@ async function importMachine(file, values, shown, open) {
   // The task may have failed already. Its end then leads from the page of the machine back to the form.
   open(made.name);
   const start = values.start && !refusals.length;
-  followImport({ machine: machine?.id, task: made.task, file, keepsFile: made.machines.length > 1, start });
+  followImport({ machine: machine?.id, name: made.name, task: made.task, file, keepsFile: made.machines.length > 1, start });
 }
 
 /**

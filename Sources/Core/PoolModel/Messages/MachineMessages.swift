@@ -80,6 +80,7 @@ extension Message {
     package static let machineLimitReached = Message(code: "machine-limit-reached")
     package static let machineLocked = Message(code: "machine-locked")
     package static let machineNameIsTaken = Message(code: "machine-name-is-taken")
+    package static let machineOfImportStays = Message(code: "machine-of-import-stays")
     package static let machineOperationFailed = Message(code: "machine-operation-failed")
     package static let machinePaused = Message(code: "machine-paused")
     package static let machineRenamed = Message(code: "machine-renamed")

@@ -152,3 +152,11 @@ extension PoolCommand {
         if case .account(_, .removeToken(let removed)) = self { removed == number } else { false }
     }
 }
+
+extension Principal {
+    /// The requester of work that can outlast a session. The rights of the account are checked again, but the token may have expired.
+    var withoutToken: Principal {
+        guard case .operator(let name, let account, _) = self else { return self }
+        return .operator(name: name, account: account, token: nil)
+    }
+}

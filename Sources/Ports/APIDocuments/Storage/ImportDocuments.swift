@@ -5,7 +5,8 @@ extension API {
             """
             The package is an OVA or XVA file, a template of Oracle VM, a disk image, or a tar archive of an .ovf or .vmx file with its \
             disks. The machine keeps its UUID. It keeps its MAC addresses only for an administrator. `notes` names everything that is \
-            left out. `task` is the task that creates the disks. Delete the package when that task has ended.
+            left out. `task` is the task that creates the disks. If that task fails or is cancelled, the pool deletes the machine. \
+            The package stays for 7 days, unless you delete it.
             """,
             problems: [.notFound, .conflict, .badConfiguration])
     }

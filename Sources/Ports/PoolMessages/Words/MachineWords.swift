@@ -146,6 +146,9 @@ enum MachineWords {
         Virtual machine {vm} is locked and cannot be {operation:participle}. => Unlock it first[: `ovm vm unlock {vm}`].{@vm-unlock {vm}}
         """,
         .machineNameIsTaken: "The name {vm} is taken in this pool. => Choose another name.",
+        .machineOfImportStays: """
+        The import of virtual machine {vm} did not complete, and the pool could not delete the machine. {cause}
+        """,
         .machineOperationFailed: "Virtual machine {vm} {status:predicate} and could not be {operation:participle}. {cause}",
         .machinePaused: "The virtual machine is paused on server {server}.",
         .machineRenamed: "Virtual machine {former} was renamed to {vm}.",

@@ -54,7 +54,13 @@ struct MachineImportCommand: AsyncParsableCommand {
                 let begun = try await client.importMachine(request(package))
                 Console.warn(begun.notes)
                 if let task = begun.task {
-                    try await client.finishImport(task) { try await client.deleteMachine(begun.name, withDisks: true) }
+                    try await client.finishImport(task) {
+                        // The pool has deleted the machine. The next attempt needs the room of its disks.
+                        let deletion = try await client.tasks().elements.first {
+                            $0.id > task && $0.kind == PoolTaskKind.deleteDisks.rawValue && $0.target == begun.name
+                        }
+                        if let deletion { _ = try await client.finish(deletion.id) }
+                    }
                 }
                 return begun
             }
@@ -97,10 +103,10 @@ struct ImportArguments: ParsableArguments {
 }
 
 extension PoolClient {
-    /// Waits for the disks of an import. After a failure, `undo` deletes the incomplete result, so that the command can be repeated.
-    func finishImport(_ task: UInt64, undo: () async throws -> DoneDocument) async throws {
+    /// Waits for the disks of an import. After a failure, `undo` returns when the incomplete result is gone.
+    func finishImport(_ task: UInt64, undo: () async throws -> Void) async throws {
         do { _ = try await finish(task) } catch let end as ExitCode {
-            if !Task.isCancelled, ["failed", "cancelled"].contains(try await self.task(task).status) { try await settle(try await undo()) }
+            if !Task.isCancelled, ["failed", "cancelled"].contains(try await self.task(task).status) { try await undo() }
             throw end
         }
     }
