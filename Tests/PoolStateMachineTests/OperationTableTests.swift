@@ -18,7 +18,7 @@ struct OperationTableTests {
     /// The table lists every allowed operation. All others are refused.
     static let table: [Row] = [
         Row(status: .poweredOff, allowed: [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]),
-        Row(status: .running, allowed: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .resetStatus]),
+        Row(status: .running, allowed: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .rename, .resetStatus]),
         Row(status: .paused, allowed: [.stop, .unpause, .resetStatus]),
         Row(status: .error, allowed: [.start, .stop, .resize, .changeDevices, .rename, .delete, .resetStatus]),
         Row(status: .error, isKept: true, allowed: [.stop]),

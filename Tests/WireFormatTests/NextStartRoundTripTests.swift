@@ -45,6 +45,7 @@ struct NextStartRoundTripTests {
         var parts = PoolStateParts()
         (parts.settings.requiresSecondFactor, parts.settings.changedAt) = (true, LogIndex(1))
         (parts.machines, parts.nextMachine) = ([VirtualMachine(id: VirtualMachineID(1), definition, preferredServers: [])], 2)
+        parts.machines[0].keptName = VirtualMachineName("old")
         parts.machines[0].bootedAt = PoolTime(milliseconds: 7)
         parts.machines[0].nextStart = NextStart(configuration: "b", requirements: needs, epoch: PlacementEpoch(2))
         parts.accounts = [Account(id: AccountID(1), name: "a", role: .user, seesWholePool: true)]

@@ -33,6 +33,7 @@ extension WireMachineState {
             }
         }
         isLocked = machine.isLocked
+        if let kept = machine.keptName { keptName = kept.text }
         leftovers = machine.leftovers.map { WireLeftover($0) }
         if let time = machine.migratedAt { migratedAtMilliseconds = time.milliseconds }
         if let time = machine.bootedAt { bootedAtMilliseconds = time.milliseconds }
@@ -61,6 +62,7 @@ extension WireMachineState {
         machine.cause = try cause.model()
         machine.epoch = PlacementEpoch(epoch)
         if hasLastServer { machine.lastServer = try WireField.server(lastServer, "machine.last_server") }
+        if hasKeptName { machine.keptName = try WireField.machineName(keptName, "machine.kept_name") }
         if hasOwner { machine.owner = AccountID(owner) }
         if hasGroup { machine.group = GroupID(group) }
         if hasAwaitedStart { machine.awaitedStart = try awaitedStart.model() }

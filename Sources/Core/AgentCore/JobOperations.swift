@@ -25,7 +25,9 @@ struct JobOperations {
         }
         var memory: SavedStateLocation?
         if let savedState = snapshot?.savedStateOfJob, let machine, let pool = state.pool {
-            memory = SavedStateLocation(savedState, of: machine.id, named: machine.name, pool: pool.pool)
+            // The machine is off before it gets the memory of a rollback, and has no kept name then.
+            let name = snapshot?.work?.rollback == nil ? machine.domainName : machine.name
+            memory = SavedStateLocation(savedState, of: machine.id, named: name, pool: pool.pool)
         }
         return switch job.subject {
         case .takeOver(let repository): state.repositories[repository].map { .takeOver($0.place, isKnown: $0.job == nil) }

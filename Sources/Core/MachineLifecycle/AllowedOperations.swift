@@ -53,7 +53,7 @@ extension VirtualMachine {
             awaitedStart == nil
                 ? [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
                 : [.start, .stop, .resize, .changeDevices, .rename, .delete, .resetStatus]
-        case .running: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .resetStatus]
+        case .running: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .rename, .resetStatus]
         case .paused: [.stop, .unpause, .resetStatus]
         // A stop waits for the server, or replaces the present operation.
         case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .frozen, .unknown: [.stop]
@@ -100,7 +100,7 @@ extension VirtualMachine {
     }
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> Message {
-        if operation == .rename || operation == .delete, status == .suspended {
+        if operation == .delete, status == .suspended {
             return .resumeThenStop(vm: name)
         }
         if operation == .resetStatus, status == .suspended { return .resumeToRunAgain(vm: name) }
@@ -119,11 +119,11 @@ extension VirtualMachine {
 
     /// Returns an allowed operation that makes the wanted one possible, or has the same result. Nil if there is none.
     private func step(towards operation: MachineOperation) -> MachineOperation? {
-        let needsNoDomain = [.start, .rename, .delete].contains(operation)
+        let needsNoDomain = [.start, .delete].contains(operation)
         return switch status {
         case .running where operation == .start: .reboot
         case .running: needsNoDomain ? .stop : nil
-        case .paused: operation == .rename || operation == .delete ? .stop : .unpause
+        case .paused: operation == .delete ? .stop : .unpause
         case .suspended: .resume
         case .poweredOff: .start
         // A domain that was kept after the end of its guest must be destroyed first.

@@ -90,7 +90,7 @@ extension VirtualMachine {
 
     private func transfer(_ migration: MachineMigration, with peer: ServerID) -> DomainTransfer {
         DomainTransfer(
-            machine: id, name: name, epoch: migration.epoch, peer: peer, isLive: migration.isLive, bandwidth: migration.bandwidth,
+            machine: id, name: domainName, epoch: migration.epoch, peer: peer, isLive: migration.isLive, bandwidth: migration.bandwidth,
             memory: reserved.memory)
     }
 
@@ -109,7 +109,7 @@ extension VirtualMachine {
             // Two domains cannot have the same name. So a leftover of a former migration is destroyed first.
             guard !leftovers.contains(where: { $0.server == agent.server }) else { return .wait }
             let specification = DomainSpecification(
-                ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: migration.epoch), name: name, uuid: uuid,
+                ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: migration.epoch), name: domainName, uuid: uuid,
                 configuration: configuration, requirements: requirements, allowedDiskPaths: agent.allowedDiskPaths)
             return .perform(.receiveDomain(specification, transfer(migration, with: source)))
         }

@@ -81,9 +81,9 @@ extension VirtualMachine {
 
     func specification(_ agent: AgentView) -> DomainSpecification {
         DomainSpecification(
-            ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: name, uuid: uuid, configuration: configuration,
+            ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: domainName, uuid: uuid, configuration: configuration,
             requirements: requirements,
-            savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: name, pool: agent.pool) },
+            savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: domainName, pool: agent.pool) },
             allowedDiskPaths: agent.allowedDiskPaths)
     }
 

@@ -99,7 +99,7 @@ extension VirtualMachine {
     package func nextSavedStateStep(_ attempts: Attempts, _ agent: AgentView) -> NextStep {
         guard case .deletingSavedState(let savedState, _) = phase else { return .wait }
         guard let attempt = attempts[.removeSavedState] else {
-            return .perform(.removeSavedState(SavedStateLocation(savedState, of: id, named: name, pool: agent.pool)))
+            return .perform(.removeSavedState(SavedStateLocation(savedState, of: id, named: domainName, pool: agent.pool)))
         }
         guard attempt.result != nil else { return .wait }
         return NextStep(report: .savedStateDeleted(failure: attempt.failure))

@@ -32,7 +32,7 @@ extension VirtualMachine {
         guard let task, case .suspend(let savedState, let isWhole)? = placement?.order?.action else { return .wait }
         // The guest has continued, so nobody may resume from its saved state.
         if isWhole { return .report(.failed(task, cause: .guestWokeUp)) }
-        let file = SavedStateLocation(savedState, of: id, named: name, pool: agent.pool)
+        let file = SavedStateLocation(savedState, of: id, named: domainName, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,
             otherwise: .guestNotSuspended)

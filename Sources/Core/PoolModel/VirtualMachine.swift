@@ -2,6 +2,8 @@
 package struct VirtualMachine: Hashable, Sendable {
     package let id: VirtualMachineID
     package private(set) var name: VirtualMachineName
+    /// The name that its domains and its saved state keep after a rename. Nil while the machine is off.
+    package var keptName: VirtualMachineName?
     package let uuid: UniqueIdentifier
     package var configuration: String
     /// The name in the configuration if it differs from `name`.
@@ -67,11 +69,15 @@ package struct VirtualMachine: Hashable, Sendable {
     package mutating func rename(to new: VirtualMachineName) {
         let configured = configuredName ?? name.text
         configuredName = configured == new.text ? nil : configured
+        keptName = placement == nil || domainName == new ? nil : domainName
         name = new
     }
 }
 
 extension VirtualMachine {
+    /// Its name for Xen. It does not change between a start and the next stop.
+    package var domainName: VirtualMachineName { keptName ?? name }
+
     /// Nil unless it is placed. Setting it places the machine.
     package var placement: MachinePlacement? {
         get { if case .placed(let placement) = phase { placement } else { nil } }

@@ -122,7 +122,7 @@ function Form({ machine, tags, view }) {
   const canGrow = isOn && machine.operations.includes("resize");
   const follows = changes.maximumMemoryMiB === undefined && values.maximumMemoryMiB !== former.maximumMemoryMiB;
   const help = {
-    name: machine.operations.includes("rename") ? "Rules follow it." : "It can change only while the machine is off.",
+    name: machine.operations.includes("rename") ? "Rules follow it." : "It can change only while the machine runs or is off.",
     memoryMiB: canGrow ? `Up to ${size(requirements.maximumMemoryMiB)} without a restart.` : restart,
     virtualCPUs: canGrow ? `Up to ${requirements.maximumVirtualCPUs} without a restart.` : restart,
     maximumMemoryMiB: follows ? "It follows the memory." : (restart ?? "It can grow up to this while it runs."),

@@ -79,6 +79,8 @@ extension Message {
     package static let machineHasStatus = Message(code: "machine-has-status")
     package static let machineLimitReached = Message(code: "machine-limit-reached")
     package static let machineLocked = Message(code: "machine-locked")
+    package static let machineNameIsKept = Message(code: "machine-name-is-kept")
+    package static let machineNameIsReserved = Message(code: "machine-name-is-reserved")
     package static let machineNameIsTaken = Message(code: "machine-name-is-taken")
     package static let machineOfImportStays = Message(code: "machine-of-import-stays")
     package static let machineOperationFailed = Message(code: "machine-operation-failed")

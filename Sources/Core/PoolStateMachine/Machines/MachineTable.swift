@@ -9,6 +9,7 @@ package struct MachineTable: Sendable {
     private var machines: [VirtualMachineID: StoredMachine] = [:]
 
     private var byName: [VirtualMachineName: VirtualMachineID] = [:]
+    private var byKeptName: [VirtualMachineName: VirtualMachineID] = [:]
     private var byUUID: [UniqueIdentifier: VirtualMachineID] = [:]
     /// Only machines that have another name in their configuration than in the pool.
     private var byConfiguredName: [String: Set<VirtualMachineID>] = [:]
@@ -82,6 +83,7 @@ package struct MachineTable: Sendable {
 
     func stored(_ id: VirtualMachineID) -> StoredMachine? { machines[id] }
     func named(_ name: VirtualMachineName) -> VirtualMachineID? { byName[name] }
+    func keeping(_ name: VirtualMachineName) -> VirtualMachineID? { byKeptName[name] }
     func withUUID(_ uuid: UniqueIdentifier) -> VirtualMachineID? { byUUID[uuid] }
     func configured(as name: String) -> [VirtualMachineID] { (byConfiguredName[name] ?? []).sorted() }
     func on(_ server: ServerID) -> [VirtualMachineID] { (byServer[server] ?? []).sorted() }
@@ -112,6 +114,11 @@ package struct MachineTable: Sendable {
     ///
     /// - Precondition: the machine exists. Its name, UUID and tags have not changed.
     mutating func replace(_ machine: VirtualMachine) {
+        var machine = machine
+        if case .off = machine.phase, let kept = machine.keptName {
+            byKeptName[kept] = nil
+            machine.keptName = nil
+        }
         guard let former = machines.updateValue(StoredMachine(machine), forKey: machine.id)?.machine else {
             preconditionFailure("virtual machine \(machine.id) does not exist")
         }
@@ -159,6 +166,7 @@ package struct MachineTable: Sendable {
     private mutating func insert(_ machine: VirtualMachine) {
         precondition(machines[machine.id] == nil && byName[machine.name] == nil && byUUID[machine.uuid] == nil)
         byName[machine.name] = machine.id
+        if let kept = machine.keptName { byKeptName[kept] = machine.id }
         byUUID[machine.uuid] = machine.id
         if let name = machine.configuredName { byConfiguredName[name, default: []].insert(machine.id) }
         tagCount += machine.tags.count
@@ -175,6 +183,7 @@ package struct MachineTable: Sendable {
         account(for: machine, -1)
         machines[id] = nil
         byName[machine.name] = nil
+        if let kept = machine.keptName { byKeptName[kept] = nil }
         byUUID[machine.uuid] = nil
         if let name = machine.configuredName { byConfiguredName.remove(id, at: name) }
         tagCount -= machine.tags.count
@@ -327,6 +336,7 @@ package struct MachineTable: Sendable {
     func difference(from other: MachineTable) -> String? {
         func mismatch(_ table: String) -> String { "The lookup table `MachineTable.\(table)` does not match the machines' records." }
         if byName != other.byName { return mismatch("byName") }
+        if byKeptName != other.byKeptName { return mismatch("byKeptName") }
         if byUUID != other.byUUID { return mismatch("byUUID") }
         if byConfiguredName != other.byConfiguredName { return mismatch("byConfiguredName") }
         if byServer != other.byServer { return mismatch("byServer") }

@@ -151,7 +151,7 @@ package struct ChangeMachineRequest: APIObject {
         "ChangeMachine",
         "A change of a virtual machine. Absent values stay unchanged. `atNextStart` can save most values that need it to be off.",
         [
-            Field("name", .newMachineName, "The new name. Only while the machine is powered off."),
+            Field("name", .newMachineName, "The new name. The former name of a running machine stays taken until it stops."),
             Field("memoryMiB", .memory, "The new memory."),
             Field("virtualCPUs", .virtualCPUs, "The new number of virtual CPUs."),
             Field(

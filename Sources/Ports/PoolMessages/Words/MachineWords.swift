@@ -145,6 +145,13 @@ enum MachineWords {
         .machineLocked: """
         Virtual machine {vm} is locked and cannot be {operation:participle}. => Unlock it first[: `ovm vm unlock {vm}`].{@vm-unlock {vm}}
         """,
+        .machineNameIsKept: """
+        Virtual machine {vm} was renamed while it ran, and Xen knows it as {name} until it stops. => Choose another name, or stop that \
+        machine first[ (`ovm vm stop {vm}`)].{@vm-stop {vm}}
+        """,
+        .machineNameIsReserved: """
+        Xen reserves the name {name} for migrations. => Choose a name with another ending.
+        """,
         .machineNameIsTaken: "The name {vm} is taken in this pool. => Choose another name.",
         .machineOfImportStays: """
         The import of virtual machine {vm} did not complete, and the pool could not delete the machine. {cause}

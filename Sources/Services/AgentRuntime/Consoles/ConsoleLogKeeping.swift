@@ -28,7 +28,7 @@ package struct ConsoleLogKeeping: Sendable {
     package func tidy() async {
         let server = server
         let read = await pool.read(.stale) { state, _ in
-            let placed = Set(state.machines(on: server).compactMap { state.machines[$0]?.name.text })
+            let placed = Set(state.machines(on: server).compactMap { state.machines[$0]?.domainName.text })
             return state.pool.map { ConsoleLogReview(pool: $0.pool, placed: placed, deleted: state.machineDeletions) }
         }
         guard case .value(let review?, _) = read else { return }

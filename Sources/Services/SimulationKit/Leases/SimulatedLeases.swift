@@ -142,7 +142,7 @@ package final class SimulatedLeases {
         guard let machine = pool.checks.reference.machines[guest.machine] else { return }
         server.requests.replayed.insert(guest)
         let specification = DomainSpecification(
-            ownership: guest, name: machine.name, uuid: machine.uuid, configuration: "", requirements: machine.requirements)
+            ownership: guest, name: machine.domainName, uuid: machine.uuid, configuration: "", requirements: machine.requirements)
         pool.begin(.createPaused(specification), on: server, for: nil)
     }
 

@@ -67,7 +67,7 @@ struct PoolCopy {
         for machine in state.machines(on: real.id).compactMap({ state.machines[$0] }) {
             guard let placement = machine.placement, placement.isStarted else { continue }
             let specification = DomainSpecification(
-                ownership: DomainOwnership(pool: pool.pool, machine: machine.id, epoch: placement.epoch), name: machine.name,
+                ownership: DomainOwnership(pool: pool.pool, machine: machine.id, epoch: placement.epoch), name: machine.domainName,
                 uuid: machine.uuid, configuration: "", requirements: machine.requirements)
             pool.begin(.createPaused(specification), on: server, for: nil)
         }

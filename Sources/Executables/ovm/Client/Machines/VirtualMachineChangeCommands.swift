@@ -148,10 +148,12 @@ extension VirtualMachineSetCommand {
 /// `ovm vm rename`
 struct VirtualMachineRenameCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rename", abstract: "Rename a virtual machine that is off.",
+        commandName: "rename", abstract: "Rename a virtual machine.",
         discussion: """
             The pool and its rules use the new name at once. The `name` line in the vm.cfg does not change. You do not need to edit that \
             line, because the name in the pool takes precedence.
+
+            Xen keeps the former name of a running machine until the machine stops. No other machine can get that name before.
 
               ovm vm rename web01 web-old
             """)
