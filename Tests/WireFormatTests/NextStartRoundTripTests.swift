@@ -24,10 +24,13 @@ struct NextStartRoundTripTests {
         var settings = PoolSettingsChange()
         saving.nextStart = .save(ConfigurationChange(basis: 3, configuration: "a", requirements: needs, keepsDomain: false))
         (discarding.nextStart, settings.requiresSecondFactor) = (.discard, false)
+        var attaching = MachineChange()
+        attaching.nextStart = .saveWithDevices(ConfigurationChange(basis: 3, configuration: "a", requirements: needs, keepsDomain: false))
         let requests: [SecondFactorRequest] = [.set(factor), .use(.step(4)), .use(.recoveryCode(digest)), .remove]
         var commands: [PoolCommand] = requests.map { .account(.named("a"), .secondFactor($0)) }
         commands += [
             .changeMachine(VirtualMachineID(1), saving), .changeMachine(VirtualMachineID(1), discarding), .changeSettings(settings),
+            .changeMachine(VirtualMachineID(1), attaching),
         ]
 
         for command in commands {
@@ -48,6 +51,9 @@ struct NextStartRoundTripTests {
         parts.machines[0].keptName = VirtualMachineName("old")
         parts.machines[0].bootedAt = PoolTime(milliseconds: 7)
         parts.machines[0].nextStart = NextStart(configuration: "b", requirements: needs, epoch: PlacementEpoch(2))
+        var later = needs
+        later.disks = [MachineDisk("/OVS/data.img")]
+        parts.machines[0].nextStart?.devices = SavedDevices(of: later, requester: .root(ServerID(1)), basis: 5)
         parts.accounts = [Account(id: AccountID(1), name: "a", role: .user, seesWholePool: true)]
         parts.accounts[0].secondFactor = factor
         let coding = WireStateSnapshotCoding()

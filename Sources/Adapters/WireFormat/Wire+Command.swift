@@ -288,6 +288,7 @@ extension WireChangeMachine {
         if let configuration = change.configuration { self.configuration = WireChangeConfiguration(configuration) }
         switch change.nextStart {
         case .save(let saved): savedConfiguration = WireChangeConfiguration(saved)
+        case .saveWithDevices(let saved): savedWithDevices = WireChangeConfiguration(saved)
         case .discard: discardsSaved = true
         case nil: break
         }
@@ -308,6 +309,7 @@ extension WireChangeMachine {
             protection: hasProtection ? try WireField.choice(protection, "change.protection") as ProtectionWish : nil)
         switch nextStart {
         case .savedConfiguration(let saved): change.nextStart = .save(try saved.model())
+        case .savedWithDevices(let saved): change.nextStart = .saveWithDevices(try saved.model())
         case .discardsSaved: change.nextStart = .discard
         case nil: break
         }

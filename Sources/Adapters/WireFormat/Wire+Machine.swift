@@ -40,8 +40,12 @@ extension WireMachineState {
         if let saved = machine.nextStart {
             nextStart = .with {
                 $0.configuration = saved.configuration
-                $0.requirements = WireRequirements(saved.requirements)
+                $0.requirements = WireRequirements(saved.devices?.applied(to: saved.requirements) ?? saved.requirements)
                 $0.epoch = saved.epoch.number
+                if let devices = saved.devices {
+                    $0.devices.requester = WirePrincipal(devices.requester)
+                    $0.devices.basis = devices.basis
+                }
             }
         }
         tags = machine.tags.sorted { $0.key < $1.key }.map { tag in
@@ -80,6 +84,11 @@ extension WireMachineState {
             machine.nextStart = NextStart(
                 configuration: nextStart.configuration, requirements: try nextStart.requirements.model(),
                 epoch: PlacementEpoch(nextStart.epoch))
+            if nextStart.hasDevices {
+                machine.nextStart?.devices = SavedDevices(
+                    of: try nextStart.requirements.model(), requester: try nextStart.devices.requester.model(),
+                    basis: nextStart.devices.basis)
+            }
         }
         for tag in tags { machine.tags[try WireField.tagKey(tag.key, "tag.key")] = tag.value }
         machine.createdAt = LogIndex(createdAt)

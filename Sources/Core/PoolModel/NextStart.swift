@@ -3,12 +3,14 @@ package struct NextStart: Hashable, Sendable {
     /// The data format that has saved changes, and the times of boots.
     package static let format = 5
 
-    /// A whole vm.cfg. Its disks and interfaces do not count: the machine keeps those that it has at the boot.
+    /// A whole vm.cfg. Its disks and interfaces count only with `devices`.
     package let configuration: String
     /// Without disks and interfaces.
     package var requirements: MachineRequirements
     /// Only a later placement gets the settings. A server may be building the domain of this one already.
     package var epoch: PlacementEpoch
+    /// Nil if the machine keeps the disks and interfaces that it has at the boot.
+    package var devices: SavedDevices?
 
     package init(configuration: String, requirements: MachineRequirements, epoch: PlacementEpoch) {
         self.configuration = configuration
@@ -18,8 +20,34 @@ package struct NextStart: Hashable, Sendable {
     }
 }
 
+/// All disks and interfaces of a saved change. They reserve nothing.
+package struct SavedDevices: Hashable, Sendable {
+    package let disks: [MachineDisk]
+    package let interfaces: [InterfaceRequirement]
+    /// The devices are added with the rights that this principal has then.
+    package let requester: Principal
+    /// The digest of all that the requester relied on: the present devices, the added volumes, and the owners.
+    package let basis: UInt64
+
+    package init(of requirements: MachineRequirements, requester: Principal, basis: UInt64) {
+        disks = requirements.disks
+        interfaces = requirements.interfaces
+        self.requester = requester
+        self.basis = basis
+    }
+
+    package func applied(to requirements: MachineRequirements) -> MachineRequirements {
+        var result = requirements
+        result.disks = disks
+        result.interfaces = interfaces
+        return result
+    }
+}
+
 package enum NextStartRequest: Hashable, Sendable {
     /// Replaces the saved change. The disks, the interfaces and the type must be those of the machine.
     case save(ConfigurationChange)
+    /// The same with other disks or interfaces.
+    case saveWithDevices(ConfigurationChange)
     case discard
 }

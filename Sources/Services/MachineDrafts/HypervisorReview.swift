@@ -114,7 +114,7 @@ extension ConfigurationWarningDocument {
 }
 
 extension MachineDiskDocument {
-    fileprivate init(_ disk: DiskConfiguration) {
+    init(_ disk: DiskConfiguration) {
         self.init(
             device: disk.virtualDevice, path: disk.target.isEmpty ? nil : disk.hostPath ?? disk.target, isCDROM: disk.isCDROM,
             isReadOnly: disk.access == .read || disk.access == .sharedRead)

@@ -2,7 +2,7 @@ package import APIDocuments
 package import PoolModel
 package import PoolRequests
 import PoolStateMachine
-import VMConfigFile
+package import VMConfigFile
 
 /// Divides a change of a machine into the part that takes effect now, and the part that is saved for its next start.
 package struct NextStartEdit {
@@ -17,7 +17,7 @@ package struct NextStartEdit {
         if wanted.atNextStart != true {
             resized.nextStart = machine.nextStart(afterResizeTo: wanted.memoryMiB.map { Mebibytes($0) }, wanted.virtualCPUs)
         }
-        let saved = isDiscarded ? nil : resized.afterNextStart
+        let saved = isDiscarded ? nil : resized.withSavedDevices
         var isSaving = wanted.atNextStart == true
         if case .off = machine.phase, saved == nil { isSaving = false }
         guard isSaving || saved != nil && wanted.changesConfiguration else {
@@ -39,19 +39,36 @@ package struct NextStartEdit {
         settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
         var devices = present
         if let system = settings.system, system != present.system { devices.use(system) }
-        guard settings.disks == devices.disks, settings.interfaces == devices.interfaces else {
-            throw APIRefusal(.conflict, Message.changeCannotBeSaved(vm: machine.name))
-        }
+        let keepsDevices = settings.disks == devices.disks && settings.interfaces == devices.interfaces
         guard !settings.buildsSameDomain(as: present) else {
             // Nothing needs a new domain any more.
             (now, later) = (wanted, machine.nextStart == nil ? nil : .discard)
             return
         }
         now = isSaving ? Self.withoutSavedValues(wanted) : wanted
-        later = .save(
-            ConfigurationChange(
-                basis: basis, configuration: change.configuration, requirements: change.requirements, keepsDomain: false,
-                hostSettings: change.hostSettings))
+        let whole = ConfigurationChange(
+            basis: basis, configuration: change.configuration, requirements: change.requirements, keepsDomain: false,
+            hostSettings: change.hostSettings)
+        later = keepsDevices ? .save(whole) : .saveWithDevices(whole)
+    }
+
+    /// Adds the change of one device to the saved change. Nil if the machine is off and has none, so that nothing has to wait.
+    package static func saving(_ edit: DeviceEdit, of machine: VirtualMachine, _ review: HypervisorReview) throws(APIRefusal)
+        -> MachineChange?
+    {
+        if case .off = machine.phase, machine.nextStart == nil { return nil }
+        let future = machine.withSavedDevices ?? machine
+        let former = try ConfigurationEdit.presentConfiguration(of: future)
+        var wanted = ChangeMachineRequest()
+        wanted.atNextStart = true
+        do throws(DeviceEditRefusal) {
+            wanted.configuration = try former.edited(by: edit, addresses: future.requirements.interfaces.map(\.address)).text
+        } catch {
+            throw APIRefusal(error)
+        }
+        var change = MachineChange()
+        change.nextStart = try NextStartEdit(wanted, of: machine, review).later
+        return change
     }
 
     /// Adds the limits that follow from a new size.
@@ -83,7 +100,7 @@ package struct NextStartEdit {
 extension NextStartDocument {
     /// Nil if the machine has no saved change, or if this agent cannot read it.
     init?(_ machine: VirtualMachine) {
-        guard let later = machine.afterNextStart else { return nil }
+        guard let later = machine.withSavedDevices else { return nil }
         do throws(DomainConfigurationError) {
             let read = try DomainConfigurationText.parse(later.configuration, file: "vm.cfg")
             let needs = later.requirements
@@ -91,6 +108,8 @@ extension NextStartDocument {
                 memoryMiB: needs.memory.count, virtualCPUs: needs.virtualCPUs, maximumMemoryMiB: needs.maximumMemory.count,
                 maximumVirtualCPUs: needs.maximumVirtualCPUs, asksForDisplay: read.settings.asksForDisplay,
                 configuration: try read.setting(read.edits(for: KeptValues(later, hasUUID: false))))
+            disks = read.settings.disks.map { MachineDiskDocument($0) }
+            networks = needs.interfaces.map(\.bridge)
             bootOrder = read.settings.boot
             firmware = read.settings.firmware?.rawValue
             os = read.settings.system?.rawValue

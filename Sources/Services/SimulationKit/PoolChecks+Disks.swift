@@ -2,6 +2,9 @@ import PoolModel
 import PoolStateMachine
 
 extension PoolChecks {
+    static let copiedDisk = MachineDisk("/OVS/copied.img")
+    static let savedDiskLine = "\ndisk = ['file:\(copiedDisk.path),xvda,w']"
+
     /// Checks the disks of a machine that has started to run. Two running machines may share a disk only if both allow it. A machine with a
     /// local disk must stay on the server of its first run.
     ///
@@ -24,7 +27,10 @@ extension PoolChecks {
         return nil
     }
 
-    func trueDisks(of id: VirtualMachineID) -> [MachineDisk] { reference.machines[id].flatMap { disks[$0.uuid] } ?? [] }
+    func trueDisks(of id: VirtualMachineID) -> [MachineDisk] {
+        guard let machine = reference.machines[id] else { return [] }
+        return machine.configuration.hasSuffix(Self.savedDiskLine) ? [Self.copiedDisk] : disks[machine.uuid] ?? []
+    }
 
     /// Simulated hosts share only `/OVS`.
     private static func isLocal(_ disk: MachineDisk) -> Bool { disk.path.hasPrefix("/srv/") }
@@ -41,7 +47,7 @@ extension PoolSimulation {
         var servers: [ServerID] = []
         var volumes: [VolumeDefinition] = []
         switch bits & 7 {
-        case 0, 1: disks = [MachineDisk("/OVS/copied.img")]
+        case 0, 1: disks = [PoolChecks.copiedDisk]
         case 2, 3: disks = [MachineDisk("/OVS/cluster.img", DiskAccess.allCases[Int(bits >> 4 & 3)])]
         case 4:
             disks = [MachineDisk("/srv/local.img")]

@@ -68,7 +68,7 @@ struct RandomCommands {
         case 7, 8: return .resumeMachine(self.machine(in: .suspended) ?? machine)
         case 0: return .rebootMachine(machine, force: random.happens(300_000), timeout: random.happens(500_000) ? .seconds(2) : nil)
         case 1: return .pauseMachine(machine)
-        case 2, 3: return .unpauseMachine(machine)
+        case 2, 3: return savedDisk(of: machine) ?? .unpauseMachine(machine)
         case 4: return .stopMachine(machine, force: false, timeout: .seconds(1 + random.below(3)))
         default:
             let name = VirtualMachineName("vm\(random.below(machineCount))")
@@ -78,6 +78,21 @@ struct RandomCommands {
                     name: random.happens(300_000) ? name : nil, memory: Mebibytes(512 * (1 + random.below(6))),
                     virtualCPUs: 1 + random.below(2), isForced: true, autostart: autostart()))
         }
+    }
+
+    /// Saves a disk that other machines write, for some running machines without disks. It takes no random number.
+    private func savedDisk(of id: VirtualMachineID) -> PoolCommand? {
+        guard state.formatVersion >= NextStart.format, let machine = state.machines[id], machine.status == .running,
+            machine.uuid.low & 7 == 7, machine.requirements.disks.isEmpty
+        else { return nil }
+        var needs = machine.requirements
+        needs.disks = [PoolChecks.copiedDisk]
+        var change = MachineChange()
+        change.nextStart = .saveWithDevices(
+            ConfigurationChange(
+                basis: PoolState.digest(ofConfigurationOf: machine), configuration: machine.configuration + PoolChecks.savedDiskLine,
+                requirements: needs, keepsDomain: false))
+        return .changeMachine(id, change)
     }
 
     /// Usually no change. Sometimes a random order and delay, or no automatic start at all.

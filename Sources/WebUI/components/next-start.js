@@ -4,6 +4,7 @@ import { allows, changeAtOnce } from "../base/actions.js";
 import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button } from "./basics.js";
+import { Check } from "./dialog.js";
 import { FIRMWARES, SYSTEMS } from "./hardware-fields.js";
 import { Icon } from "./icon.js";
 import { attemptOn } from "./machine-parts.js";
@@ -19,7 +20,21 @@ const facts = (values) => [
   ["Firmware", FIRMWARES[values.firmware]],
   ["Operating system", SYSTEMS[values.os] ?? "not specified"],
   ["Display", values.asksForDisplay ? "on" : "off"],
+  ["Disks", values.disks.map(({ device, path }) => `${device} (${path?.split("/").pop() ?? "empty"})`).join(", ") || "none"],
+  ["Networks", values.networks.join(", ") || "none"],
 ];
+
+/**
+ * Lets the change of a device wait. It is absent while nothing can wait.
+ * @param {{ machine: API.Machine }} props
+ */
+export const NextStartCheck = ({ machine }) =>
+  Boolean(machine.server || machine.hasNextStart) && html`
+    <${Check} name="later" label="At the next start" help="The change waits for a stop or a reboot." />
+  `;
+
+/** @param {Form} form */
+export const nextStartQuery = (form) => (form.has("later") ? { atNextStart: /** @type {const} */ ("true") } : undefined);
 
 /**
  * `detail`: the answer about the single machine. Only that has the values.
@@ -27,7 +42,8 @@ const facts = (values) => [
  */
 export function NextStartNotice({ machine, detail, canAct }) {
   if (!machine.hasNextStart) return null;
-  const present = detail?.nextStart && facts({ asksForDisplay: false, ...detail, ...detail.requirements });
+  const networks = detail?.requirements.interfaces.map(({ bridge }) => bridge) ?? [];
+  const present = detail?.nextStart && facts({ asksForDisplay: false, disks: [], networks, ...detail, ...detail.requirements });
   const lines = present && facts(detail.nextStart)
     .map(([word, value], index) => value !== present[index][1] && `${word}: ${present[index][1]} → ${value}`)
     .filter(Boolean);

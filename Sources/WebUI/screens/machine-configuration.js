@@ -94,7 +94,7 @@ function Text({ machine, detail, canAct }) {
           ${detail?.configuration ?? "…"}
         </pre>
       `}
-      ${text && isOn && html`<p class="note">This text takes effect at the next start. It cannot change disks and interfaces.</p>`}
+      ${text && isOn && html`<p class="note">This text takes effect at the next start.</p>`}
       ${detail?.warnings?.map((warning) => html`
         <p class="note" key=${warning.message}>
           Line ${warning.line}: ${warning.message}

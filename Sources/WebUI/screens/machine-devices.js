@@ -10,6 +10,7 @@ import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 import { ForceCheck, forceQuery } from "../components/machine-parts.js";
+import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
 import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 import { CloudInit } from "./machine-cloud-init.js";
@@ -125,7 +126,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
           const device = form.get("device");
           const path = form.get("path") ?? (await makeDisk(form));
           const disk = `${path},raw,${device},${form.get("access")}`;
-          await change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk } }));
+          await change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
         }}>
         <${PathField}
           label="Disk"
@@ -153,6 +154,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
             ["ro", "Only read"],
           ]}
         />
+        <${NextStartCheck} machine=${machine} />
       <//>
     `;
   }
@@ -162,7 +164,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
     const emulated = ["hdc", "hdd", "hdb"].find((name) => !disks.some(({ device }) => device?.endsWith(name.slice(1))));
     const add = (/** @type {Form} */ form) => {
       const disk = `format=raw,vdev=${form.get("device")},access=ro,devtype=cdrom,target=${form.get("path")}`;
-      return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk } }));
+      return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
     };
     const files = ready("iso").map(({ path, name }) => [path, name]);
     return html`
@@ -177,6 +179,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
           pattern="(xvd|hd|sd)[a-z]+"
           title="A name such as hdc"
         />
+        <${NextStartCheck} machine=${machine} />
       <//>
     `;
   }
@@ -187,7 +190,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
       onClose=${onClose}
       onSubmit=${(form) =>
         change(machine, "Insert", () =>
-          request("PUT", `/vms/${part(machine.name)}/cds/${part(kind)}`, { body: { path: form.get("path") } }),
+          request("PUT", `/vms/${part(machine.name)}/cds/${part(kind)}`, { body: { path: form.get("path") }, query: nextStartQuery(form) }),
         )
       }>
       <${PathField}
@@ -196,6 +199,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
         otherLabel="Another file on the server"
         placeholder="/OVS/iso/debian-12.iso"
       />
+      <${NextStartCheck} machine=${machine} />
     <//>
   `;
 }
@@ -212,12 +216,13 @@ function DetachDialog({ device, machine, onClose }) {
       action="detach"
       names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
-      onSubmit=${(form) => change(machine, "Detach", () => request("DELETE", device.path, { query: forceQuery(form) }))}>
+      onSubmit=${(form) => change(machine, "Detach", () => request("DELETE", device.path, { query: { ...forceQuery(form), ...nextStartQuery(form) } }))}>
       <p>
         ${machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. "}
         ${device.about}
       </p>
       <${ForceCheck} machine=${machine} />
+      <${NextStartCheck} machine=${machine} />
     <//>
   `;
 }
@@ -297,7 +302,7 @@ export function Devices({ machine, detail, view, canAct }) {
       `}
     </div>
     ${attaching && html`
-      <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => setAttaching(null)} />
+      <${AttachDialog} kind=${attaching} machine=${machine} disks=${[...disks, ...(detail?.nextStart?.disks ?? [])]} view=${view} onClose=${() => setAttaching(null)} />
     `}
     ${moving && html`<${MoveDialog} volume=${moving} view=${view} onTask=${setBegun} onClose=${() => setMoving(null)} />`}
     ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}

@@ -5,10 +5,11 @@ import { listOf, without } from "../base/addresses.js";
 import { part, request } from "../base/api.js";
 import { mayAct, useSession } from "../base/session.js";
 import { Button, Card, IconButton, ProblemBox } from "../components/basics.js";
-import { attempt } from "../components/confirmation.js";
+import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
 import { AddressFields, Notes, addressWish, describeRule, networkOption, usable, useNetworks } from "../components/network-parts.js";
+import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { isPlaced } from "./edit-requests.js";
 
 /** @type {Record<API.MachineInterface["filter"], Look>} */
@@ -33,7 +34,7 @@ function AttachDialog({ machine, onClose }) {
   const submit = (/** @type {Form} */ form) => {
     const settings = { ...addressWish(form.get("address"), form.get("gateway")), trusted: form.has("trusted") };
     const body = { interface: `bridge=${network.name}`, settings };
-    return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/interfaces`, { body }));
+    return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/interfaces`, { body, query: nextStartQuery(form) }));
   };
   return html`
     <${FormDialog} title="Attach a network interface" action="Attach" isDisabled=${!network} onClose=${onClose} onSubmit=${submit}>
@@ -48,6 +49,7 @@ function AttachDialog({ machine, onClose }) {
       <${Notes} notes=${value && !networks.length && [`${machine.name} may use no network. An administrator can let its group use one.`]} />
       <${AddressFields} network=${network} bind=${(name) => ({ name })} />
       ${mayAct(session, "administrator") && html`<${Trusted} checked=${false} />`}
+      <${NextStartCheck} machine=${machine} />
     <//>
   `;
 }
@@ -146,9 +148,15 @@ export function Interfaces({ machine, detail, canAct }) {
   /** @param {Partial<API.MachineInterface>} entry @param {number} position */
   const detach = ({ mac, bridge }, position) => {
     const warning = machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. ";
-    const send = () => change(machine, "Detach", () => request("DELETE", `/vms/${part(machine.name)}/interfaces/${part(mac)}`));
-    const details = html`<p>${warning}It is connected to ${bridge}.</p>`;
-    attempt("detach", [`interface ${position} from ${machine.name}`], send, { details });
+    const send = (/** @type {Form} */ form) =>
+      change(machine, "Detach", () => request("DELETE", `/vms/${part(machine.name)}/interfaces/${part(mac)}`, { query: nextStartQuery(form) }));
+    const Form = () => html`
+      <${Confirmation} action="detach" names=${[`interface ${position} from ${machine.name}`]} onClose=${close} onSubmit=${send}>
+        <p>${warning}It is connected to ${bridge}.</p>
+        <${NextStartCheck} machine=${machine} />
+      <//>
+    `;
+    setDialog({ Form });
   };
   const close = () => setDialog(null);
   const attach = () => setDialog({ Form: AttachDialog });

@@ -80,6 +80,45 @@ struct NextStartRouteTests {
         #expect(after.bootOrder == "dc" && after.requirements.diskPaths.isEmpty && after.configuration?.contains("web01.img") == false)
     }
 
+    private func saveDisk(as name: String = "admin") async throws {
+        let answer = try await scene.send(
+            "POST", "/v1/vms/web01/disks?atNextStart=true", #"{"disk": "/OVS/data.img,raw,xvdf,w"}"#, as: name)
+        try #require(answer.status == 200, "\(answer.text)")
+    }
+
+    @Test("saved devices add up, and take effect at a stop or a reboot", arguments: ["stop", "reboot"])
+    func savesDevices(action: String) async throws {
+        let before = try await machine().requirements
+        try await saveDisk()
+        _ = try await scene.send("POST", "/v1/vms/web01/interfaces?atNextStart=true", #"{"interface": "bridge=xenbr0"}"#)
+        try await change(#""bootOrder": "dc", "atNextStart": true"#)
+        #expect(try await scene.send("DELETE", "/v1/vms/web01/disks/xvda").problem?.code == Message.savedDevicesExist.code)
+        #expect(try await machine().requirements == before)
+        try await end(by: action)
+
+        let after = try await machine().requirements
+        #expect(after.diskPaths == before.diskPaths + ["/OVS/data.img"])
+        #expect(Set(after.interfaces.map(\.mac)).count == before.interfaces.count + 1)
+    }
+
+    @Test("a saved disk is not added after another machine has opened it, or after its requester has lost it", arguments: [true, false])
+    func reviewsDevicesAgain(isOpened: Bool) async throws {
+        try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS/data.img"]}"#).status == 200)
+        try await saveDisk(as: isOpened ? "admin" : "ulla")
+        #expect(try await machine().nextStart?.obstacle == nil)
+        if isOpened {
+            let text = #"name = 'other'\nmemory = 64\nbuilder = 'hvm'\ndisk = ['/OVS/data.img,raw,xvda,w']"#
+            _ = try await scene.send("POST", "/v1/vms", #"{"configuration": "\#(text)", "preferredServers": ["alpha"]}"#)
+            try #require(try await scene.send("POST", "/v1/vms/other/start").status == 202)
+        } else {
+            try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"disallowDiskPaths": ["/OVS/data.img"]}"#).status == 200)
+        }
+        try await end(by: "reboot")
+
+        let after = try await machine()
+        #expect(after.nextStart?.obstacle != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
+    }
+
     @Test("a reboot leaves the change saved if the server has no room")
     func needsRoom() async throws {
         try await change(#""memoryMiB": 6000, "atNextStart": true"#)
@@ -94,7 +133,8 @@ struct NextStartRouteTests {
     @Test("a saved change passes the checks of every other change")
     func isReviewed() async throws {
         #expect(try await save(adding: #"device_model_override = "/bin/sh""#, as: "ulla").status == 403)
-        #expect(try await save(adding: "disk = [ 'file:/OVS/other.img,xvda,w' ]").problem?.code == Message.changeCannotBeSaved.code)
+        #expect(try await save(adding: "disk = [ 'file:/etc/shadow,xvda,w' ]", as: "ulla").status == 403)
+        #expect(try await save(adding: "builder = 'hvm'").problem?.code == Message.changeCannotBeSaved.code)
         _ = try await scene.send("PATCH", "/v1/groups/staff", #"{"memoryLimitMiB": 1500}"#)
         #expect(try await change(#""memoryMiB": 2048, "atNextStart": true"#, status: 409).problem?.refusal == "quota-exceeded")
         _ = try await scene.send("PUT", "/v1/vms/web01/lock")

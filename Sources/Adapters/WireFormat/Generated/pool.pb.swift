@@ -1596,11 +1596,20 @@ nonisolated struct WireChangeMachine: Sendable {
     set {nextStart = .discardsSaved(newValue)}
   }
 
+  var savedWithDevices: WireChangeConfiguration {
+    get {
+      if case .savedWithDevices(let v)? = nextStart {return v}
+      return WireChangeConfiguration()
+    }
+    set {nextStart = .savedWithDevices(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_NextStart: Equatable, Sendable {
     case savedConfiguration(WireChangeConfiguration)
     case discardsSaved(Bool)
+    case savedWithDevices(WireChangeConfiguration)
 
   }
 
@@ -8800,6 +8809,15 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   /// Clears the value of `lastCrash`. Subsequent reads from it will return its default value.
   mutating func clearLastCrash() {_uniqueStorage()._lastCrash = nil}
 
+  var keptName: String {
+    get {_storage._keptName ?? String()}
+    set {_uniqueStorage()._keptName = newValue}
+  }
+  /// Returns true if `keptName` has been explicitly set.
+  var hasKeptName: Bool {_storage._keptName != nil}
+  /// Clears the value of `keptName`. Subsequent reads from it will return its default value.
+  mutating func clearKeptName() {_uniqueStorage()._keptName = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -8807,29 +8825,68 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireNextStart: Sendable {
+nonisolated struct WireNextStart: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var configuration: String = String()
+  var configuration: String {
+    get {_storage._configuration}
+    set {_uniqueStorage()._configuration = newValue}
+  }
 
   var requirements: WireRequirements {
-    get {_requirements ?? WireRequirements()}
-    set {_requirements = newValue}
+    get {_storage._requirements ?? WireRequirements()}
+    set {_uniqueStorage()._requirements = newValue}
   }
   /// Returns true if `requirements` has been explicitly set.
-  var hasRequirements: Bool {self._requirements != nil}
+  var hasRequirements: Bool {_storage._requirements != nil}
   /// Clears the value of `requirements`. Subsequent reads from it will return its default value.
-  mutating func clearRequirements() {self._requirements = nil}
+  mutating func clearRequirements() {_uniqueStorage()._requirements = nil}
 
-  var epoch: UInt64 = 0
+  var epoch: UInt64 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
+
+  var devices: WireSavedDevices {
+    get {_storage._devices ?? WireSavedDevices()}
+    set {_uniqueStorage()._devices = newValue}
+  }
+  /// Returns true if `devices` has been explicitly set.
+  var hasDevices: Bool {_storage._devices != nil}
+  /// Clears the value of `devices`. Subsequent reads from it will return its default value.
+  mutating func clearDevices() {_uniqueStorage()._devices = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _requirements: WireRequirements? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The disks and the interfaces are in the requirements of the saved change.
+nonisolated struct WireSavedDevices: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var requester: WirePrincipal {
+    get {_requester ?? WirePrincipal()}
+    set {_requester = newValue}
+  }
+  /// Returns true if `requester` has been explicitly set.
+  var hasRequester: Bool {self._requester != nil}
+  /// Clears the value of `requester`. Subsequent reads from it will return its default value.
+  mutating func clearRequester() {self._requester = nil}
+
+  var basis: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _requester: WirePrincipal? = nil
 }
 
 nonisolated struct WireTokenState: Sendable {
@@ -10489,6 +10546,8 @@ nonisolated struct WireStorageJobState: Sendable {
   mutating func clearFailure() {self._failure = nil}
 
   var isSnapshot: Bool = false
+
+  var isImport: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -13784,7 +13843,7 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0\u{4}'saved_with_devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13823,6 +13882,19 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if let v = v {
           if self.nextStart != nil {try decoder.handleConflictingOneOf()}
           self.nextStart = .discardsSaved(v)
+        }
+      }()
+      case 340: try {
+        var v: WireChangeConfiguration?
+        var hadOneofValue = false
+        if let current = self.nextStart {
+          hadOneofValue = true
+          if case .savedWithDevices(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.nextStart = .savedWithDevices(v)
         }
       }()
       default: break
@@ -13879,6 +13951,10 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     case .discardsSaved?: try {
       guard case .discardsSaved(let v)? = self.nextStart else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 301)
+    }()
+    case .savedWithDevices?: try {
+      guard case .savedWithDevices(let v)? = self.nextStart else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
     }()
     case nil: break
     }
@@ -26547,7 +26623,7 @@ nonisolated extension WireGuestCrash: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0\u{3}last_crash\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0\u{3}last_crash\0\u{4}&kept_name\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -26571,6 +26647,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _nextStart: WireNextStart? = nil
     var _bootedAtMilliseconds: Int64? = nil
     var _lastCrash: WireGuestCrash? = nil
+    var _keptName: String? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -26602,6 +26679,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _nextStart = source._nextStart
       _bootedAtMilliseconds = source._bootedAtMilliseconds
       _lastCrash = source._lastCrash
+      _keptName = source._keptName
     }
   }
 
@@ -26641,6 +26719,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 300: try { try decoder.decodeSingularMessageField(value: &_storage._nextStart) }()
         case 301: try { try decoder.decodeSingularInt64Field(value: &_storage._bootedAtMilliseconds) }()
         case 302: try { try decoder.decodeSingularMessageField(value: &_storage._lastCrash) }()
+        case 340: try { try decoder.decodeSingularStringField(value: &_storage._keptName) }()
         default: break
         }
       }
@@ -26716,6 +26795,9 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._lastCrash {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 302)
       } }()
+      try { if let v = _storage._keptName {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 340)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -26746,6 +26828,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._nextStart != rhs_storage._nextStart {return false}
         if _storage._bootedAtMilliseconds != rhs_storage._bootedAtMilliseconds {return false}
         if _storage._lastCrash != rhs_storage._lastCrash {return false}
+        if _storage._keptName != rhs_storage._keptName {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -26757,7 +26840,98 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NextStart"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configuration\0\u{1}requirements\0\u{1}epoch\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configuration\0\u{1}requirements\0\u{1}epoch\0\u{1}devices\0")
+
+  fileprivate class _StorageClass {
+    var _configuration: String = String()
+    var _requirements: WireRequirements? = nil
+    var _epoch: UInt64 = 0
+    var _devices: WireSavedDevices? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _configuration = source._configuration
+      _requirements = source._requirements
+      _epoch = source._epoch
+      _devices = source._devices
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._configuration) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._requirements) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._configuration.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._configuration, fieldNumber: 1)
+      }
+      try { if let v = _storage._requirements {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 3)
+      }
+      try { if let v = _storage._devices {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNextStart, rhs: WireNextStart) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._configuration != rhs_storage._configuration {return false}
+        if _storage._requirements != rhs_storage._requirements {return false}
+        if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._devices != rhs_storage._devices {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSavedDevices: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SavedDevices"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}requester\0\u{1}basis\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -26765,9 +26939,8 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._requirements) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._requester) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.basis) }()
       default: break
       }
     }
@@ -26778,22 +26951,18 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.configuration.isEmpty {
-      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 1)
-    }
-    try { if let v = self._requirements {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    try { if let v = self._requester {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 3)
+    if self.basis != 0 {
+      try visitor.visitSingularFixed64Field(value: self.basis, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireNextStart, rhs: WireNextStart) -> Bool {
-    if lhs.configuration != rhs.configuration {return false}
-    if lhs._requirements != rhs._requirements {return false}
-    if lhs.epoch != rhs.epoch {return false}
+  static func ==(lhs: WireSavedDevices, rhs: WireSavedDevices) -> Bool {
+    if lhs._requester != rhs._requester {return false}
+    if lhs.basis != rhs.basis {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -29467,7 +29636,7 @@ nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageJobState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0\u{3}is_snapshot\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0\u{3}is_snapshot\0\u{4}L\u{5}is_import\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -29483,6 +29652,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._onlyServer) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isSnapshot) }()
+      case 340: try { try decoder.decodeSingularBoolField(value: &self.isImport) }()
       default: break
       }
     }
@@ -29517,6 +29687,9 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     if self.isSnapshot != false {
       try visitor.visitSingularBoolField(value: self.isSnapshot, fieldNumber: 8)
     }
+    if self.isImport != false {
+      try visitor.visitSingularBoolField(value: self.isImport, fieldNumber: 340)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -29529,6 +29702,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._onlyServer != rhs._onlyServer {return false}
     if lhs._failure != rhs._failure {return false}
     if lhs.isSnapshot != rhs.isSnapshot {return false}
+    if lhs.isImport != rhs.isImport {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

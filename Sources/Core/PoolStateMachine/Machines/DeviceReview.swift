@@ -20,6 +20,7 @@ struct DeviceReview {
         guard wanted.basis == PoolState.digest(ofConfiguration: machine.configuration) else {
             throw Refused(.changedMeanwhile, .devicesChangedMeanwhile(vm: machine.name))
         }
+        guard machine.nextStart?.devices == nil else { throw Refused(.machineStateForbids, .savedDevicesExist(vm: machine.name)) }
         try check(wanted)
         var changed = machine
         (changed.configuration, changed.requirements) = (wanted.configuration, wanted.applied(to: machine.requirements))
@@ -45,24 +46,40 @@ struct DeviceReview {
         }
     }
 
-    /// Checks that the machine's server has the storage, bridge and network share that a new device needs.
     private func checkRoom(for change: DeviceChange, _ machine: VirtualMachine) throws(Refused) {
-        guard change.operation.kind.needsRoom, let placement = machine.placement, let server = state.servers[placement.server],
-            let facts = server.facts
-        else { return }
+        let kind = change.operation.kind
+        guard kind.needsRoom else { return }
+        try checkRoom(
+            kind, for: change.applied(to: machine.requirements),
+            newInterfaces: kind == .attachInterface ? Array(change.interfaces.suffix(1)) : [], machine,
+            seenBy: state.visibility(of: principal))
+    }
+
+    /// Checks the devices of a saved change. Everybody who sees the machine reads the refusal.
+    func checkRoom(for needs: MachineRequirements, _ machine: VirtualMachine) throws(Refused) {
+        let readers = state.visibility(beside: machine)
+        let added = needs.interfaces.filter { !machine.requirements.interfaces.contains($0) }
+        try checkRoom(.attachDisk, for: needs, newInterfaces: [], machine, seenBy: readers)
+        try checkRoom(.attachInterface, for: needs, newInterfaces: added, machine, seenBy: readers)
+    }
+
+    /// Checks that the machine's server has the storage, bridge and network share that new devices of one kind need.
+    private func checkRoom(
+        _ kind: DeviceChangeKind, for needs: MachineRequirements, newInterfaces: [InterfaceRequirement], _ machine: VirtualMachine,
+        seenBy readers: Visibility
+    ) throws(Refused) {
+        guard let placement = machine.placement, let server = state.servers[placement.server], let facts = server.facts else { return }
         var reserved = state.reservations(on: server.id)
         reserved.remove(machine.reserved)
-        reserved = BridgeShare(of: machine, in: state)?.limiting(reserved, on: server, for: change.interfaces) ?? reserved
-        let isInterface = change.operation.kind == .attachInterface
+        reserved = BridgeShare(of: machine, in: state)?.limiting(reserved, on: server, for: needs.interfaces) ?? reserved
         let known = Set(machine.requirements.disks)
-        let newDisks = isInterface ? [] : change.disks.filter { !known.contains($0) }
+        let newDisks = kind == .attachInterface ? [] : needs.disks.filter { !known.contains($0) }
         let disks = state.placer.diskSituation(of: machine, newDisks, isOpening: true)
         let missing = PlacementPlanner.refusal(
-            of: change.applied(to: machine.requirements), newDisks: newDisks,
-            newInterfaces: isInterface ? Array(change.interfaces.suffix(1)) : [], on: server.id, facts, disks, reserved: reserved)
+            of: needs, newDisks: newDisks, newInterfaces: newInterfaces, on: server.id, facts, disks, reserved: reserved)
         let holder = disks.holder(on: server.id, facts)
         guard let reason = missing ?? holder.map({ .diskInUse($0) }) else { return }
-        let refusal = state.placer.shown(reason, to: state.visibility(of: principal))
+        let refusal = state.placer.shown(reason, to: readers)
         let remedy = refusal.remedy(for: machine.name) ?? Self.remedy(ofDevice: refusal, on: server.name)
         if case .diskInUse(let user) = refusal {
             throw Refused(.noServerFits, .diskOfOtherMachine(vm: machine.name, path: user.path, user: user.message, remedy: remedy))
@@ -72,7 +89,7 @@ struct DeviceReview {
         if case .notEnoughNetwork(let bridge, let needed, let free) = refusal {
             cause = .bridgeTooSlowForInterface(server: server.name, free: free, bridge: bridge, needed: needed)
         }
-        throw Refused(.noServerFits, .deviceHasNoRoom(change: change.operation.kind, vm: machine.name, cause: cause, remedy: remedy))
+        throw Refused(.noServerFits, .deviceHasNoRoom(change: kind, vm: machine.name, cause: cause, remedy: remedy))
     }
 
     private static func remedy(ofDevice refusal: PlacementRefusal, on server: ServerName) -> Message {

@@ -12,18 +12,22 @@ enum NextStartKeeper {
         let machine = try state.machines.existing(id)
         switch change.nextStart {
         case .discard: return nil
-        case .save(let wanted): return try approve(wanted, of: machine, state)
+        case .save(let wanted): return try approve(wanted, hasDevices: false, of: machine, state)
+        case .saveWithDevices(let wanted): return try approve(wanted, hasDevices: true, of: machine, state)
         case nil: return machine.nextStart(afterResizeTo: change.memory, change.virtualCPUs)
         }
     }
 
-    private static func approve(_ wanted: ConfigurationChange, of machine: VirtualMachine, _ state: PoolState) throws(Refused) -> NextStart
+    private static func approve(_ wanted: ConfigurationChange, hasDevices: Bool, of machine: VirtualMachine, _ state: PoolState)
+        throws(Refused) -> NextStart
     {
         try MachineReview.checkBasis(of: wanted, machine)
-        guard wanted.requirements.domainType == machine.requirements.domainType, wanted.requirements.disks == machine.requirements.disks
+        guard wanted.requirements.domainType == machine.requirements.domainType,
+            hasDevices || wanted.requirements.disks == machine.requirements.disks
         else { throw Refused(.machineStateForbids, .changeCannotBeSaved(vm: machine.name)) }
         var saving = machine
-        let saved = NextStart(configuration: wanted.configuration, requirements: wanted.requirements, epoch: machine.epoch)
+        var saved = NextStart(configuration: wanted.configuration, requirements: wanted.requirements, epoch: machine.epoch)
+        if hasDevices { saved.devices = try SavedDeviceReview(of: machine, state).save(wanted) }
         saving.nextStart = saved
         try MachineReview(state).checkText(of: saving, replacing: machine)
         guard let later = saving.afterNextStart else { throw Refused(.machineStateForbids, .changeCannotBeSaved(vm: machine.name)) }
@@ -65,8 +69,12 @@ enum NextStartKeeper {
             state.snapshots.work(of: machine.id) == nil
         else { return }
         do throws(Refused) {
-            let later = try result(for: machine, state)
-            state.machines.store(later, at: state.appliedIndex)
+            let approved = try result(for: machine, state)
+            // A local disk ends the protection of the new placement.
+            let keeper = ProtectionKeeper(before: .machine(.numbered(machine.id), .change(MachineChange())), state)
+            state.machines.lastAddress = approved.lastAddress
+            state.machines.store(approved.machine, at: state.appliedIndex)
+            if saved.devices != nil { keeper?.follow(&state) }
             state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
         } catch {
             state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))
@@ -74,12 +82,24 @@ enum NextStartKeeper {
     }
 
     /// Returns the machine with its saved change, if that fits into its quota and on its server.
-    fileprivate static func result(for machine: VirtualMachine, _ state: PoolState) throws(Refused) -> VirtualMachine {
-        guard let later = machine.afterNextStart else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
-        guard machine.placement != nil else { return later }
+    fileprivate static func result(for machine: VirtualMachine, _ state: PoolState) throws(Refused) -> (
+        machine: VirtualMachine, lastAddress: UInt64
+    ) {
+        guard var later = machine.withSavedDevices else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
+        var lastAddress = state.machines.lastAddress
+        if let devices = machine.nextStart?.devices {
+            if let task = state.diskMove(of: machine) {
+                throw Refused(.machineStateForbids, .diskMoveUnderWay(task: task, vm: machine.name))
+            }
+            let approval = try SavedDeviceReview(of: machine, state).approve(devices, giving: later)
+            later.requirements = approval.requirements
+            lastAddress = approval.lastAddress
+            try DeviceReview(state).checkRoom(for: later.requirements, machine)
+        }
+        guard machine.placement != nil else { return (later, lastAddress) }
         try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
         try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
-        return later
+        return (later, lastAddress)
     }
 }
 
@@ -104,7 +124,18 @@ extension VirtualMachine {
         return saved
     }
 
-    /// The machine with its saved change carried out. Nil if it has none, or if its present devices do not fit into the saved vm.cfg.
+    /// The machine with its whole saved change, before the review of its devices. Nil if it has none.
+    package var withSavedDevices: VirtualMachine? {
+        guard let nextStart, let devices = nextStart.devices else { return afterNextStart }
+        var changed = self
+        changed.nextStart = nil
+        changed.configuration = nextStart.configuration
+        changed.requirements = devices.applied(to: nextStart.requirements)
+        changed.requirements.newImageSize = requirements.newImageSize
+        return changed
+    }
+
+    /// The machine with its saved change and its present devices. Nil if it has none, or if these do not fit into the saved vm.cfg.
     package var afterNextStart: VirtualMachine? {
         guard let nextStart else { return nil }
         var changed = self

@@ -7,6 +7,8 @@ package struct NextStartDocument: APIObject {
     package var firmware: String?
     package var os: String?
     package var asksForDisplay: Bool
+    package var disks: [MachineDiskDocument] = []
+    package var networks: [String] = []
     package var configuration: String
     package var obstacle: String?
 
@@ -21,7 +23,9 @@ package struct NextStartDocument: APIObject {
             Field("firmware", .firmware, "The firmware of an hvm machine."),
             Field("os", .guestSystem, "The operating system, if the vm.cfg names one."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC."),
-            Field("configuration", "The vm.cfg text, with the present disks and interfaces."),
+            Field("disks", "The disks and CD drives."),
+            Field("networks", "The network of each interface."),
+            Field("configuration", "The vm.cfg text."),
             Field("obstacle", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
         ])
 

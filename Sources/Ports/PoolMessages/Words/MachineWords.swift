@@ -42,7 +42,7 @@ enum MachineWords {
         .carriedOutLater:
             "Server {server} is unreachable. The virtual machine will be {operation:participle} as soon as the server is back. {remedy}",
         .changeCannotBeSaved: """
-        The type, the disks and the interfaces of virtual machine {vm} cannot be changed for its next start. => Stop the machine[ (`ovm \
+        A change of the type of virtual machine {vm}, or one that does not fit its devices, cannot be saved. => Stop the machine[ (`ovm \
         vm stop {vm}`)], then repeat the change.{@vm-stop {vm}}
         """,
         .changeNeedsPowerOff: """
@@ -244,6 +244,22 @@ enum MachineWords {
         start too[ (`ovm vm edit {vm} --at-next-start`)], or discard the saved change first.
         """,
         .savedChangeNotApplied: "Virtual machine {vm} keeps its former settings, and its change stays saved. {cause}",
+        .savedDevicesExist: """
+        Virtual machine {vm} has devices that are saved for its next start, and they would undo this change. => Save this change for the \
+        next start too[ (--at-next-start)], or discard the saved change[ (`ovm vm set {vm} --discard-next-start`)].
+        """,
+        .savedDevicesOutdated: """
+        The saved devices of virtual machine {vm} are out of date, because a disk, an interface or an owner has changed. \
+        => Discard the saved change[ (`ovm vm set {vm} --discard-next-start`)], and save it again.
+        """,
+        .savedDevicesUnauthorised: """
+        The account that saved the devices of virtual machine {vm} may no longer change the machine. \
+        => Discard the saved change[ (`ovm vm set {vm} --discard-next-start`)], and save it again.
+        """,
+        .savedInterfaceHasSettings: """
+        An interface cannot be saved for the next start with addresses or as trusted. => Save the interface without these settings, and \
+        change them after the start[ (`ovm vm nic set`)].
+        """,
         .savedStateDiscarded: "The suspended virtual machine {vm} was stopped, and can no longer be resumed. {fate}",
         .savedStateLostInResume: """
         At that moment, the machine was resuming from a suspend. Its saved memory can no longer be used, so the next start will boot the \

@@ -32,7 +32,15 @@ package struct MachineDevices: Hashable, Sendable {
 
     /// Reads the vm.cfg of a virtual machine. Returns nil if it is missing, or if it was accepted by a newer version and cannot be read
     /// here.
-    package init?(of machine: MachineDocument) {
+    ///
+    /// - Parameter atNextStart: reads the saved change, if the machine has one.
+    package init?(of machine: MachineDocument, atNextStart: Bool = false) {
+        var machine = machine
+        if atNextStart, let later = machine.nextStart {
+            machine.configuration = later.configuration
+            machine.interfaces = nil
+            machine.requirements.interfaces = []
+        }
         guard let configuration = machine.configuration else { return nil }
         let settings: DomainSettings
         do throws(DomainConfigurationError) {

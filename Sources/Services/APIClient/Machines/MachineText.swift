@@ -133,7 +133,7 @@ package enum MachineText {
     }
 
     /// The differences between a machine and its saved change. Nil if it has none.
-    private static func savedChange(of machine: MachineDocument) -> String? {
+    package static func savedChange(of machine: MachineDocument) -> String? {
         guard let later = machine.nextStart else { return nil }
         var changes: [String] = []
         let needs = machine.requirements
@@ -147,6 +147,13 @@ package enum MachineText {
         if let firmware = later.firmware, firmware != machine.firmware { changes.append("firmware \(firmware)") }
         if let system = later.os, system != machine.os { changes.append("operating system \(system)") }
         if later.asksForDisplay != machine.asksForDisplay { changes.append("VNC \(later.asksForDisplay ? "on" : "off")") }
+        let disks = MachineDevices(of: machine)?.disks ?? []
+        let laterDisks = MachineDevices(of: machine, atNextStart: true)?.disks ?? []
+        changes += disks.filter { !laterDisks.contains($0) }.map { "without \($0)" }
+        changes += laterDisks.filter { !disks.contains($0) }.map { "with \($0)" }
+        if later.networks != needs.interfaces.map(\.bridge) {
+            changes.append(later.networks.isEmpty ? "no interface" : "interfaces in \(later.networks.joined(separator: " and "))")
+        }
         let rest = later.configuration == machine.configuration ? "no difference any more" : "an edited vm.cfg"
         let list = changes.isEmpty ? rest : changes.joined(separator: ", ")
         return later.obstacle.map { "\(list). A reboot would not apply it now: \($0)" } ?? list

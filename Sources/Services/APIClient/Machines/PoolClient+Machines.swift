@@ -35,9 +35,9 @@ extension PoolClient {
     }
 
     func change<Request: Encodable>(
-        _ endpoint: Endpoint<Request, MachineDocument>, _ values: String..., body: Request
+        _ endpoint: Endpoint<Request, MachineDocument>, _ values: String..., query: APIQuery = [:], body: Request
     ) async throws(ClientError) -> ChangedMachine {
-        Self.changed(try await send(endpoint.operation, to: endpoint.operation.target(values), body: try Self.encode(body)))
+        Self.changed(try await send(endpoint.operation, to: endpoint.operation.target(values, query: query), body: try Self.encode(body)))
     }
 
     private static func changed(_ answer: (document: MachineDocument, response: ClientResponse)) -> ChangedMachine {

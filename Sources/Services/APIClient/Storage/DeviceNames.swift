@@ -20,9 +20,11 @@ extension PoolClient {
     /// Inserts a CD.
     ///
     /// - Parameter medium: the name of an ISO file, with or without `.iso`, or a path on the virtual machine's server.
-    package func insert(_ medium: String, into drive: String, of machine: String) async throws(ClientError) -> ChangedMachine {
-        guard !medium.contains("/") else { return try await insertMedium(medium, into: drive, of: machine) }
-        return try await insertMedium(try await image(medium).path, into: drive, of: machine)
+    package func insert(_ medium: String, into drive: String, of machine: String, atNextStart: Bool = false) async throws(ClientError)
+        -> ChangedMachine
+    {
+        guard !medium.contains("/") else { return try await insertMedium(medium, into: drive, of: machine, atNextStart: atNextStart) }
+        return try await insertMedium(try await image(medium).path, into: drive, of: machine, atNextStart: atNextStart)
     }
 
     /// Finds an ISO file by its name, or by the name of its file.

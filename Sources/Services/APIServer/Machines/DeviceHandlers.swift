@@ -61,22 +61,29 @@ struct DeviceHandlers: Handlers {
         let reference = try References.machine(request)
         // The change is based on the current text and has its digest. If the text changes in the meantime, the change is refused.
         let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.machine(reference) }.document
-        var change: DeviceChange
+        let isSaved = try RequestValues.isSet("atNextStart", request)
+        var wanted: MachineRequest
         var refusal: APIRefusal?
         do throws(APIRefusal) {
-            change = try DeviceChange.make(of: machine, kind, edit, isForced: isForced, api.review)
-            if let settings { change.interfaces[change.interfaces.count - 1].settings = settings }
+            if isSaved, let machine, let saving = try NextStartEdit.saving(edit, of: machine, api.review) {
+                if let settings, settings != InterfaceSettings() { throw APIRefusal(.conflict, Message.savedInterfaceHasSettings) }
+                wanted = .change(saving)
+            } else {
+                var change = try DeviceChange.make(of: machine, kind, edit, isForced: isForced, api.review)
+                if let settings { change.interfaces[change.interfaces.count - 1].settings = settings }
+                wanted = .changeDevice(change)
+            }
         } catch {
             // A repeated request may fail here because its first attempt has already made the change. So a void change is sent with the
             // same key, which finds the result of the first attempt. Without such a result, the state machine refuses the void change,
             // because its digest matches no text.
             guard request.hasIdempotencyKey else { throw error }
             refusal = error
-            change = Self.voidChange(of: machine, kind)
+            wanted = .changeDevice(Self.voidChange(of: machine, kind))
         }
         let written: Written
         do throws(APIRefusal) {
-            written = try await writes.write(.machine(reference, .changeDevice(change)), for: request)
+            written = try await writes.write(.machine(reference, wanted), for: request)
         } catch {
             if let refusal, error.problem.refusal == PoolRefusalType.changedMeanwhile.rawValue { throw refusal }
             throw error

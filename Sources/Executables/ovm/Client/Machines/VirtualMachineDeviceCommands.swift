@@ -36,6 +36,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
             help: ArgumentHelp("A disk's name, or an entry as in the `disk` list of a vm.cfg (see the examples).", valueName: "disk"),
@@ -44,9 +45,9 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, disk) = (name, disk)
-            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was attached to \(name).", showing: .disks) {
+            try await DeviceChangeRun(options, reason, wait, moment).runNoted("The disk was attached to \(name).", showing: .disks) {
                 client throws(ClientError) in
-                try await client.attach(disk, to: name)
+                try await client.attach(disk, to: name, atNextStart: moment.atNextStart)
             }
         }
     }
@@ -68,6 +69,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
             help: ArgumentHelp("The disk's name, or its device name in the guest, such as xvdb.", valueName: "disk"), completion: .diskNames
@@ -80,9 +82,9 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
             let name = name
             let disk = disk
             let force = force
-            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was detached from \(name).", showing: .disks) {
+            try await DeviceChangeRun(options, reason, wait, moment).runNoted("The disk was detached from \(name).", showing: .disks) {
                 client throws(ClientError) in
-                try await client.detach(disk, from: name, force: force)
+                try await client.detach(disk, from: name, force: force, atNextStart: moment.atNextStart)
             }
         }
     }
@@ -93,7 +95,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cd", abstract: "Insert and eject CDs.",
         discussion: """
-            You can change the CD of an HVM virtual machine while it runs. Other types of virtual machine must be off.
+            You can change the CD of an HVM virtual machine while it runs. Other types must be off, or need --at-next-start.
 
             To add an empty CD drive:
 
@@ -118,6 +120,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @OptionGroup var drive: DriveOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
@@ -130,8 +133,9 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
             let name = name
             let image = image
             let drive = drive
-            try await DeviceChangeRun(options, reason, wait).run("The CD was inserted into \(name).", showing: .disks) { client in
-                try await client.insert(image, into: try await drive.find(in: name, client), of: name)
+            try await DeviceChangeRun(options, reason, wait, moment).run("The CD was inserted into \(name).", showing: .disks) { client in
+                try await client.insert(
+                    image, into: try await drive.find(in: name, moment, client), of: name, atNextStart: moment.atNextStart)
             }
         }
     }
@@ -147,16 +151,24 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @OptionGroup var drive: DriveOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
         func run() async throws {
             let (name, drive) = (name, drive)
-            try await DeviceChangeRun(options, reason, wait).run("The CD drive of \(name) is now empty.", showing: .disks) { client in
-                try await client.ejectMedium(from: try await drive.find(in: name, client), of: name)
+            try await DeviceChangeRun(options, reason, wait, moment).run("The CD drive of \(name) is now empty.", showing: .disks) {
+                client in
+                try await client.ejectMedium(
+                    from: try await drive.find(in: name, moment, client), of: name, atNextStart: moment.atNextStart)
             }
         }
     }
+}
+
+/// The option that saves the change of a device.
+struct NextStartOption: ParsableArguments {
+    @Flag(help: "Save the change for the next stop or reboot.") var atNextStart = false
 }
 
 /// The option that selects a CD drive.
@@ -165,9 +177,9 @@ struct DriveOption: ParsableArguments {
     var drive: String?
 
     /// Returns the drive that was given, or the only one.
-    func find(in name: String, _ client: PoolClient) async throws -> String {
+    func find(in name: String, _ moment: NextStartOption, _ client: PoolClient) async throws -> String {
         if let drive { return drive }
-        let drives = MachineDevices(of: try await client.machine(name))?.drives ?? []
+        let drives = MachineDevices(of: try await client.machine(name), atNextStart: moment.atNextStart)?.drives ?? []
         if drives.count == 1 { return drives[0] }
         Console.complain(
             TextTable.printable(
@@ -206,6 +218,7 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
             help: ArgumentHelp("A network's name, or the interface in the syntax of the vm.cfg.", valueName: "network"),
@@ -226,9 +239,9 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
             var wanted = address.request ?? InterfaceSettingsRequest()
             wanted.trusted = trusted
             let settings = trusted || !address.ip.isEmpty ? wanted : nil
-            try await DeviceChangeRun(options, reason, wait).run("The interface was attached to \(name).", showing: .interfaces) {
+            try await DeviceChangeRun(options, reason, wait, moment).run("The interface was attached to \(name).", showing: .interfaces) {
                 client throws(ClientError) in
-                try await client.attachInterface(interface, to: name, settings: settings)
+                try await client.attachInterface(interface, to: name, settings: settings, atNextStart: moment.atNextStart)
             }
         }
     }
@@ -247,6 +260,7 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
+        @OptionGroup var moment: NextStartOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(help: ArgumentHelp("The MAC address, or the number of the interface, counted from 0.", valueName: "mac-or-index"))
         var interface: String
@@ -257,9 +271,9 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
             let name = name
             let interface = interface
             let force = force
-            try await DeviceChangeRun(options, reason, wait).run("The interface was detached from \(name).", showing: .interfaces) {
+            try await DeviceChangeRun(options, reason, wait, moment).run("The interface was detached from \(name).", showing: .interfaces) {
                 client throws(ClientError) in
-                try await client.detachInterface(interface, from: name, force: force)
+                try await client.detachInterface(interface, from: name, force: force, atNextStart: moment.atNextStart)
             }
         }
     }
@@ -270,11 +284,13 @@ private struct DeviceChangeRun {
     private let options: ClientOptions
     private let reason: ReasonOption
     private let isAwaited: Bool
+    private let isSaved: Bool
 
-    init(_ options: ClientOptions, _ reason: ReasonOption, _ wait: WaitOption) {
+    init(_ options: ClientOptions, _ reason: ReasonOption, _ wait: WaitOption, _ moment: NextStartOption) {
         self.options = options
         self.reason = reason
         isAwaited = !wait.noWait
+        isSaved = moment.atNextStart
     }
 
     /// Makes the change, waits for its task if there is one, and prints the devices of this kind.
@@ -294,7 +310,9 @@ private struct DeviceChangeRun {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let noted = try await change(client)
             var machine = noted.changed.machine
-            if let task = noted.changed.task, !isAwaited {
+            if isSaved, let saved = MachineText.savedChange(of: machine) {
+                try console.confirm(machine, TextTable.printable("\(machine.name) at its next stop or reboot: \(saved)"))
+            } else if let task = noted.changed.task, !isAwaited {
                 try console.confirm(machine, TextTable.printable("Task \(task) is changing the devices of \(machine.name)."))
             } else {
                 if let task = noted.changed.task {

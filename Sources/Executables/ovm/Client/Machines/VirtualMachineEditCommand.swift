@@ -12,7 +12,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
             changes. While the virtual machine runs, you can change only on_crash, on_watchdog, on_reboot, on_poweroff \
             and the description. With \
-            --at-next-start, you can change everything except its type, its disks and its interfaces.
+            --at-next-start, you can change everything except its type.
 
             The pool may refuse your edits, for example if somebody else changed the vm.cfg while you were editing. \
             The command then saves your edits in a file and tells you how to continue.

@@ -1,0 +1,64 @@
+import MachineLifecycle
+import PoolModel
+
+/// Checks the disks and interfaces of a saved change: when they are saved, and again when they take effect.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct SavedDeviceReview {
+    private let state: PoolState
+    private let machine: VirtualMachine
+
+    init(of machine: VirtualMachine, _ state: PoolState) {
+        self.state = state
+        self.machine = machine
+    }
+
+    /// Returns the devices to save for the principal of the present entry.
+    func save(_ wanted: ConfigurationChange) throws(Refused) -> SavedDevices {
+        try machine.requireDevicesAtRest(before: nil)
+        if let former = machine.nextStart?.devices {
+            // A change of the memory leaves the devices with their requester.
+            guard former.applied(to: wanted.requirements) != wanted.requirements else { return former }
+            // One more device must not make the others valid again.
+            if let later = machine.withSavedDevices { _ = try approve(former, giving: later) }
+        }
+        var later = machine
+        later.requirements = wanted.requirements
+        _ = try MachineReview(state).approve(later, replacing: machine, hostSettings: wanted.hostSettings)
+        try state.protection.check(later, replacing: machine)
+        return SavedDevices(
+            of: wanted.requirements, requester: state.context.principal.withoutToken, basis: basis(for: wanted.requirements.disks))
+    }
+
+    /// Reviews the devices as if their requester asked for them now. It also works between two entries.
+    ///
+    /// - Parameter later: the machine with these devices.
+    func approve(_ devices: SavedDevices, giving later: VirtualMachine) throws(Refused) -> MachineReview.Approval {
+        guard devices.basis == basis(for: devices.disks) else { throw Refused(.changedMeanwhile, .savedDevicesOutdated(vm: machine.name)) }
+        let entry = PoolEntry(
+            command: .machine(.numbered(machine.id), .change(MachineChange())), principal: devices.requester, proposedAt: state.poolTime)
+        var asked = state
+        asked.context.begin(entry, at: state.appliedIndex.next)
+        do { try Authorisation.check(entry, in: asked) } catch { throw Refused(.notAllowed, .savedDevicesUnauthorised(vm: machine.name)) }
+        try state.protection.check(later, replacing: machine)
+        return try MachineReview(asked).approve(later, replacing: machine, hostSettings: [])
+    }
+
+    /// A path is no proof: another volume can get it, and a moved disk leaves it.
+    private func basis(for disks: [MachineDisk]) -> UInt64 {
+        var digest = StateDigest()
+        for disk in machine.requirements.disks { digest.add(disk.path) }
+        for interface in machine.requirements.interfaces {
+            digest.add(interface.address ?? 0)
+            digest.add(interface.bridge)
+        }
+        digest.add(machine.owner?.number ?? 0)
+        digest.add(machine.group?.number ?? 0)
+        for disk in disks.added(to: machine.requirements.disks) {
+            let volume = state.volumes.at(disk.path)
+            digest.add(volume?.id.number ?? 0)
+            digest.add(volume?.group?.number ?? 0)
+        }
+        return digest.result
+    }
+}
