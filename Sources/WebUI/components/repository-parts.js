@@ -102,7 +102,12 @@ function AdoptionDialog({ repository, onClose }) {
       ${found && html`
         <p>The repository has ${count(found.remaining, "object")} that the pool lacks and can adopt. Adopted machines stay off.</p>
       `}
-      <${GroupField} value=${group} onChange=${(event) => setGroup(event.target.value)} />
+      <${GroupField}
+        value=${group}
+        standard="The former one"
+        help="An object keeps its former group if this pool has that group."
+        onChange=${(event) => setGroup(event.target.value)}
+      />
       ${found?.bridges.map((bridge) => html`
         <${Field}
           key=${bridge.name}
