@@ -146,7 +146,7 @@ struct VolumeTests {
         let definition = try StorageScene.machine("erp", new: [first, try StorageScene.volume("empty")])
         pool.scene.apply(.createMachine(definition))
         let task = try #require(pool.scene.state.storageJobs.keys.first)
-        pool.scene.apply(.machine(.named(definition.name), .lock(isLocked)))
+        pool.scene.apply(.machine(.named(definition.name), .lock(isOn: isLocked)))
 
         pool.scene.report(task, .done(StorageFindings()))
         pool.scene.report(task, .failed(cause: .foreign("full")))

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from conftest import PASSWORD, Screen, eventually
 from test_backups import choose, small_pool  # noqa: F401 (a fixture)
+from test_import import DISK
 from test_screens import FOLLOW
 
 
@@ -52,7 +53,7 @@ def test_new_objects_get_the_chosen_group(small_pool, tmp_path):
     pool, screen = small_pool()
     folder = tmp_path / "old/running_pool/found"
     folder.mkdir(parents=True)
-    (folder / "System.img").write_bytes(bytes(1 << 20))
+    (folder / "System.img").write_bytes(DISK)
     (folder / "vm.cfg").write_text(f"name = 'found'\nbuilder = 'hvm'\nmemory = 64\ndisk = ['file:{folder}/System.img,hda,w']\n")
     pool.run("group", "create", "lab", "--memory", "1536M")
     pool.run("storage", "add", str(tmp_path / "old"), "--name", "old")
