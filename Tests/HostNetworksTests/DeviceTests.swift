@@ -25,6 +25,26 @@ struct DeviceTests {
         return scenes
     }
 
+    @Test("the pool's address is found by a neighbour, is no source, and spares a foreign address", arguments: ["10.0.0.", "fd00::"])
+    func holdsAddress(start: String) async throws {
+        let scenes = try await pair()
+        let length = start == "fd00::" ? 64 : 24
+        let address = try #require(PoolAddress("\(start)3/\(length)"))
+        let foreign = try #require(PoolAddress("\(start)1/\(length)"))
+        let distant = try #require(PoolAddress("\(start)3/16"))
+        let agent = scenes[0].agent()
+
+        #expect(await agent.hold(distant, announces: true) == .noInterface)
+        #expect(await agent.hold(foreign, announces: true) == .inUse(mac: "02:00:00:00:01:01"))
+        await agent.release(foreign)
+        #expect(await agent.hold(address, announces: true) == nil)
+        #expect(await scenes[1].agent().probe(address) == .inUse(mac: "02:00:00:00:01:01"))
+        #expect(try await scenes[0].run("ip route get \(start)2").contains("src \(start)1 "))
+        await agent.release(address)
+
+        #expect(try await scenes[0].run("ip address show to \(start)3").isEmpty)
+    }
+
     private func plan(_ networks: [Network], own: String = "10.0.0.1", peers: [String] = ["10.0.0.2"]) -> NetworkPlan {
         NetworkPlan(networks: networks, own: own, peers: peers)
     }

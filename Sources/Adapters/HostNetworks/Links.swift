@@ -94,6 +94,10 @@ struct LinkReader {
         Links(try socket.ask(18, Self.header(AF_UNSPEC) + Self.attribute(29, 8)).map(Self.link))
     }
 
+    func link(numbered index: Int) throws(NetworkError) -> Link? {
+        try socket.ask(18, Self.header(AF_UNSPEC, index: index) + Self.attribute(29, 8), isDump: false).first.map(Self.link)
+    }
+
     /// The VLANs that each bridge and each port of a bridge is a member of, by the index of the device.
     func bridgeVLANs() throws(NetworkError) -> [Int: [Int]] {
         let found = try socket.ask(18, Self.header(AF_BRIDGE) + Self.attribute(29, 2)).map { message in

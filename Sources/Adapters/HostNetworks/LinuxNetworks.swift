@@ -102,3 +102,20 @@ package final class LinuxNetworks: NetworkPort {
         return try result.get()
     }
 }
+
+extension LinuxNetworks: AddressPort {
+    package func probe(_ address: PoolAddress) async -> AddressFault? {
+        do { return try await onThread { () throws(NetworkError) in try VirtualAddress(address).probe() } } catch { return .failed(error) }
+    }
+
+    package func hold(_ address: PoolAddress, announces: Bool) async -> AddressFault? {
+        do {
+            return try await onThread { () throws(NetworkError) in try VirtualAddress(address).hold(announces: announces) }
+        } catch { return .failed(error) }
+    }
+
+    package func release(_ address: PoolAddress) async {
+        // After a failure, the lifetime ends the address.
+        do { try await onThread { () throws(NetworkError) in try VirtualAddress(address).release() } } catch {}
+    }
+}

@@ -1,7 +1,7 @@
 import Glibc
 import NetworkPorts
 
-/// A socket for questions to the kernel; netlink(7). All changes go through `ip`, `bridge` and `nft`.
+/// A socket for questions to the kernel; netlink(7). All changes but those of the pool's address go through `ip`, `bridge` and `nft`.
 final class Netlink {
     enum Family: Int32 {
         case route = 0
@@ -23,9 +23,7 @@ final class Netlink {
 
     /// Returns the answers without their netlink headers. There are none if the object does not exist, or if no route leads to it.
     func ask(_ type: UInt16, _ body: [UInt8], isDump: Bool = true) throws(NetworkError) -> [NetlinkBytes] {
-        let flags: UInt16 = isDump ? 0x301 : 1
-        let header = NetlinkBytes.of(UInt32(16 + body.count)) + NetlinkBytes.of(type) + NetlinkBytes.of(flags)
-        let request = header + NetlinkBytes.of(UInt64(0)) + body
+        let request = Self.request(type, flags: isDump ? 0x301 : 1, body)
         for _ in 0..<Self.attempts {
             guard send(descriptor, request, request.count, 0) == request.count else { throw NetworkError(call: "ask the kernel") }
             if let answers = try receive(isDump: isDump) { return answers }
@@ -33,8 +31,22 @@ final class Netlink {
         throw NetworkError("The network settings of the server change too often to be read. The agent retries.")
     }
 
+    /// Sends a change, and waits for its acknowledgement.
+    ///
+    /// - Parameter call: describes the change in an error.
+    func change(_ type: UInt16, flags: UInt16 = 0, _ body: [UInt8], call: String) throws(NetworkError) {
+        let request = Self.request(type, flags: flags | 5, body)
+        guard send(descriptor, request, request.count, 0) == request.count else { throw NetworkError(call: call) }
+        _ = try receive(isDump: false, call: call)
+    }
+
+    private static func request(_ type: UInt16, flags: UInt16, _ body: [UInt8]) -> [UInt8] {
+        let header = NetlinkBytes.of(UInt32(16 + body.count)) + NetlinkBytes.of(type) + NetlinkBytes.of(flags)
+        return header + NetlinkBytes.of(UInt64(0)) + body
+    }
+
     /// Nil if a change has interrupted the dump. Such a dump can lack objects.
-    private func receive(isDump: Bool) throws(NetworkError) -> [NetlinkBytes]? {
+    private func receive(isDump: Bool, call: String = "read the network settings") throws(NetworkError) -> [NetlinkBytes]? {
         var (answers, isWhole) = ([NetlinkBytes](), true)
         while true {
             let count = recv(descriptor, &buffer, 65_536, 0)
@@ -48,7 +60,7 @@ final class Netlink {
                 if (2...3).contains(rest.number(at: 4, size: 2)) {
                     let code = 0 &- Int32(truncatingIfNeeded: body.number(size: 4))
                     if [0, ENOENT, ENODEV, ENETUNREACH, EHOSTUNREACH].contains(code) { return isWhole ? answers : nil }
-                    throw NetworkError(call: "read the network settings", code: code)
+                    throw NetworkError(call: call, code: code)
                 }
                 answers.append(body)
                 if !isDump { return answers }

@@ -54,6 +54,18 @@ package struct CertificateAuthority: Sendable {
         return try issue(.server(pool: pool, id: id), for: request, names: names, at: time, validity: validity)
     }
 
+    /// Issues the certificate of the pool's address, for a new key. It has no identity, so no agent takes it for a server or an operator.
+    package func issueAddressCredential(names: [String], at time: CertificateTime = .now) throws(CertificateError) -> TLSCredential {
+        let newKey = try PrivateKey.generate()
+        let builder = try CertificateBuilder(
+            validFrom: time.advanced(by: .zero - Self.backdating), until: time.advanced(by: Self.issuedValidity))
+        try builder.setPublicKey(of: newKey)
+        try builder.setNames(subject: "ovm pool address", issuer: Self.subject(of: pool), issuedBy: certificate)
+        try builder.add(.address, issuer: certificate)
+        try builder.add(identity: nil, names: names)
+        return try TLSCredential(certificate: builder.sign(with: key), key: newKey)
+    }
+
     /// Throws the error that ``issueServerCertificate(id:for:names:at:validity:)`` would throw for these names.
     package static func check(names: [String]) throws(CertificateError) {
         try SubjectAlternativeNames.withStack(identity: nil, names: names) { _ throws(CertificateError) in }

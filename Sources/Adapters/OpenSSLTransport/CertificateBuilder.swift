@@ -7,6 +7,7 @@ final class CertificateBuilder {
         case authority
         case server
         case `operator`
+        case address
 
         /// Pairs of extension and value, in the syntax of OpenSSL's configuration. Use constants only; see
         /// `SubjectAlternativeNames.withStack`.
@@ -19,6 +20,7 @@ final class CertificateBuilder {
                 ]
             case .server: Self.issued + [(NID_ext_key_usage, "serverAuth,clientAuth")]
             case .operator: Self.issued + [(NID_ext_key_usage, "clientAuth")]
+            case .address: Self.issued + [(NID_ext_key_usage, "serverAuth")]
             }
         }
 
@@ -91,7 +93,7 @@ final class CertificateBuilder {
         }
     }
 
-    func add(identity: CertificateIdentity, names: [String]) throws(CertificateError) {
+    func add(identity: CertificateIdentity?, names: [String]) throws(CertificateError) {
         try SubjectAlternativeNames.withStack(identity: identity, names: names) { [handle] (stack) throws(CertificateError) in
             let isAdded = X509_add1_ext_i2d(handle, NID_subject_alt_name, UnsafeMutableRawPointer(stack), 0, 0) == 1
             if !isAdded { throw .libraryFailed(operation: "adding names to a certificate", queue: OpenSSLFailure.takeQueue()) }

@@ -18,7 +18,7 @@ package final class TLSContext: @unchecked Sendable {
     /// The configuration of this context.
     package let configuration: TLSConfiguration
     let verifier: PeerVerifier
-    private let web: CurrentWebCredential?
+    let web: CurrentWebCredential?
 
     /// The largest size of the certificates that a peer may present, in bytes.
     private static let peerChainByteLimit = 32 * 1024

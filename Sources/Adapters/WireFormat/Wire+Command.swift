@@ -51,6 +51,7 @@ extension WireCommand {
         case .network(let command): .network(WireNetworkCommand(command))
         case .alerts(let command): .alerts(WireAlertCommand(command))
         case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
+        case .addressReported(let report): .addressReported(WireAddressReport(report))
         case .replaceAuthority(let authority, let index):
             .replaceAuthority(
                 .with {
@@ -170,6 +171,7 @@ extension WireCommand {
         case .network(let wire): return .network(try wire.model())
         case .alerts(let wire): return .alerts(try wire.model())
         case .setCertificate(let wire): return .setCertificate(wire.hasCertificate ? try wire.certificate.model() : nil)
+        case .addressReported(let wire): return .addressReported(try wire.model())
         case .replaceAuthority(let wire): return .replaceAuthority(try wire.authority.model(), asOf: LogIndex(wire.asOf))
         case .createCredential(let wire): return .createAccount(try wire.model())
         case .createGroup(let wire): return .createGroup(try wire.model())

@@ -11,7 +11,7 @@ extension WireField {
     static func firewallRule(_ text: String) throws(WireError) -> FirewallRule { try present(FirewallRule(text), "firewall_rule") }
     fileprivate static func range(_ text: String) throws(WireError) -> AddressRange { try present(AddressRange(text), "range") }
 
-    fileprivate static func present<Value>(_ value: Value?, _ what: String) throws(WireError) -> Value {
+    static func present<Value>(_ value: Value?, _ what: String) throws(WireError) -> Value {
         guard let value else { throw .outOfRange(what) }
         return value
     }

@@ -33,6 +33,27 @@ extension WireWebCertificate {
     }
 }
 
+extension WireAddressReport {
+    init(_ report: AddressReport) {
+        self.init()
+        server = report.server.number
+        address = report.address.description
+        isHeld = report.isHeld
+        if let cause = report.fault { fault = WireMessage(cause) }
+        if let shown = report.certificate { certificate = WireWebCertificate(shown) }
+    }
+
+    func model() throws(WireError) -> AddressReport {
+        var report = AddressReport(
+            server: try WireField.server(server, "address_report.server"),
+            address: try WireField.present(PoolAddress(address), "address_report.address"))
+        report.isHeld = isHeld
+        if hasFault { report.fault = try fault.model() }
+        if hasCertificate { report.certificate = try certificate.model() }
+        return report
+    }
+}
+
 extension WireCreatePool {
     init(_ foundation: PoolFoundation) {
         self.init()
@@ -61,6 +82,8 @@ extension WireChangeSettings {
         disallowedDiskPaths = change.disallowedDiskPaths
         correctsTime = change.correctsTime
         if let isOn = change.requiresSecondFactor { requiresSecondFactor = isOn }
+        if let text = change.address { address = text }
+        if let text = change.addressName { addressName = text }
         if let wanted = change.availability { availability = WireAvailabilityChange(wanted) }
         if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
@@ -75,6 +98,8 @@ extension WireChangeSettings {
             availability: hasAvailability ? try availability.model() : nil)
         change.capacity = try capacity.model()
         if hasRequiresSecondFactor { change.requiresSecondFactor = requiresSecondFactor }
+        if hasAddress { change.address = address }
+        if hasAddressName { change.addressName = addressName }
         return change
     }
 }

@@ -31,6 +31,9 @@ extension WirePoolStateSnapshot {
         nextMachine = parts.nextMachine
         lastAddress = parts.lastAddress
         chosenVoters = parts.settings.voters.map(\.number)
+        if let own = parts.settings.address { address = own.description }
+        if let name = parts.settings.addressName { addressName = name }
+        if let report = parts.addressReport { addressReport = WireAddressReport(report) }
         if let web = parts.authority.web { webCertificate = WireWebCertificate(web) }
         if !parts.backups.targets.isEmpty { backups = WireBackupState(parts.backups) }
         if parts.networks != NetworkTable() || !parts.releasedAddresses.isEmpty { networks = WireNetworkState(parts) }
@@ -79,6 +82,9 @@ extension WirePoolStateSnapshot {
         parts.settings.voters = try chosenVoters.converted { (number) throws(WireError) in
             try WireField.server(number, "snapshot.chosen_voters")
         }
+        if hasAddress { parts.settings.address = try WireField.present(PoolAddress(address), "snapshot.address") }
+        if hasAddressName { parts.settings.addressName = addressName }
+        if hasAddressReport { parts.addressReport = try addressReport.model() }
         if hasWebCertificate { parts.authority.web = try webCertificate.model() }
         if hasBackups { parts.backups = try backups.model() }
         if hasNetworks { (parts.networks, parts.releasedAddresses) = try networks.model() }

@@ -29,6 +29,9 @@ package struct PoolSettings: Hashable, Sendable {
     package var availability = AvailabilitySettings()
     /// Whether each login with a password needs a second factor.
     package var requiresSecondFactor = false
+    package var address: PoolAddress?
+    /// A DNS name of `address`, in lower case.
+    package var addressName: String?
     /// The index of the last change. Zero before the first change.
     package var changedAt = LogIndex.zero
 

@@ -90,6 +90,8 @@ package indirect enum PoolCommand: Hashable, Sendable {
 
     /// Sets the organisation's certificate for the query port. Nil removes it.
     case setCertificate(WebCertificate?)
+    /// A server reports whether it holds the pool's address.
+    case addressReported(AddressReport)
 
     // MARK: Alerts
 

@@ -295,6 +295,10 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let voters: [MemberReference]?
     package let availability: AvailabilityChange?
     package var requiresSecondFactor: Bool?
+    /// The pool's address as `ADDRESS/PREFIX`. An empty text removes the address and its name.
+    package var address: String?
+    /// An empty text removes the name.
+    package var addressName: String?
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil,

@@ -117,6 +117,8 @@ extension PoolCommand {
     package var minimumFormat: Int {
         switch self {
         case .network: NetworkLimits.format
+        case .addressReported: PoolAddress.format
+        case .changeSettings(let change) where change.address != nil || change.addressName != nil: PoolAddress.format
         case .changeSettings(let change) where change.requiresSecondFactor != nil: SecondFactor.format
         case .machine(_, .change(let change)) where change.nextStart != nil: NextStart.format
         case .createMachine(let definition) where definition.volumes.contains(where: \.isImportedCD): 5

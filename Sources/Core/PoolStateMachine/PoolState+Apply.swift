@@ -134,6 +134,7 @@ extension PoolState {
         case .network(let command): try NetworkCommands.carryOut(command, &self)
         case .setCertificate(let certificate): try setCertificate(certificate)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
+        case .addressReported(let report): try takeAddressReport(report)
         }
     }
 

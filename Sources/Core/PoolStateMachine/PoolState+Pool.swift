@@ -57,6 +57,7 @@ extension PoolState {
         guard approved != former else { return .none }
         settings = approved
         settings.changedAt = appliedIndex
+        if approved.address != former.address { addressReport = nil }
         if approved.requiresSecondFactor, !former.requiresSecondFactor { SecondFactorCommands.endWeakSessions(&accountTable, context) }
         let changes = SettingsReview(self).changes(since: former)
         for change in changes { context.note(.pool, pool?.name ?? "", .settingChanged, change) }

@@ -10,7 +10,7 @@ package enum Catalogue {
             ExportWords.all,
             AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MaintenanceWords.all, MigrationWords.all,
             PlacementWords.all, PoolWords.all,
-            ProtectionWords.all, RestoreWords.all, NetworkWords.all, RuleWords.all,
+            ProtectionWords.all, RestoreWords.all, NetworkWords.all, AddressWords.all, RuleWords.all,
             ServerWords.all, SnapshotWords.all, StorageWords.all, WarningWords.all,
         ].joined().map { ($0.key.code, $0.value) })
 

@@ -32,6 +32,8 @@ package struct SavedSettings: Codable, Hashable, Sendable {
     package var leaseMilliseconds: Int?
     package var slots: Slots?
     package var requiresSecondFactor: Bool?
+    package var address: String?
+    package var addressName: String?
     package var alerts: Alerts?
 
     package init() {}
@@ -53,6 +55,8 @@ package struct SavedSettings: Codable, Hashable, Sendable {
         isAvailabilityOn = chosen(\.availability.isOn)
         leaseMilliseconds = chosen(\.availability.leaseMilliseconds)
         requiresSecondFactor = chosen(\.requiresSecondFactor)
+        address = settings.address?.description
+        addressName = settings.addressName
         switch (settings.availability.slotChoice, settings.availability.slots) {
         case (.automatic, _), (.named, nil): break
         case (.none, _): slots = .withoutSlots

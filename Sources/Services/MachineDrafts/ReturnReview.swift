@@ -107,6 +107,8 @@ package struct ReturnReview {
     private mutating func add(_ change: PoolSettingsChange) {
         name = state.pool?.name ?? ""
         for path in change.allowedDiskPaths { settings.append(("the user disk path \(Self.quoted(path))", "user path \(path)")) }
+        if let address = change.address { settings.append(("the address \(Self.quoted(address))", "address \(address)")) }
+        if let text = change.addressName { settings.append(("a certificate for \(Self.quoted(text))", "address name \(text)")) }
         if change.availability?.isOn == false { settings.append(("no high availability", "availability off")) }
         switch change.availability?.slots {
         case .device(let path)?: settings.append(("slots that overwrite the device \(Self.quoted(path))", "slots \(path)"))

@@ -81,6 +81,9 @@ extension PoolDocument {
             free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) },
             blockedReasons: blockedReasons.isEmpty ? nil : blockedReasons)
         highAvailability = AvailabilityDocument(state)
+        if let status = state.addressStatus {
+            address = PoolAddressDocument(url: status.url, server: status.holder.flatMap(state.nameOfServer)?.text)
+        }
     }
 }
 
@@ -93,6 +96,8 @@ extension PoolSettingsDocument {
             allowedDiskPaths: settings.allowedDiskPaths.isEmpty ? nil : settings.allowedDiskPaths, changedAt: settings.changedAt.number)
         highAvailability = AvailabilitySettingsDocument(state)
         requireSecondFactor = settings.requiresSecondFactor
+        address = settings.address?.description
+        addressName = settings.addressName
         if state.formatVersion >= 3 { capacity = CapacitySettingsDocument(settings.capacity) }
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }

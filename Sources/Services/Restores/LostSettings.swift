@@ -5,7 +5,7 @@ package import PoolStateMachine
 /// A part of the settings of a lost pool. Each part has its own command, so a refusal or a missing confirmation holds up no other one.
 package struct LostSettings: Sendable {
     package enum Part: String, CaseIterable, Sendable {
-        case general, voters, availability, slots, alerts
+        case general, voters, availability, slots, alerts, address
         case diskPaths = "disk-paths"
         /// It is the last one, because it can end the session that restores the pool.
         case secondFactor = "second-factor"
@@ -46,6 +46,10 @@ package struct LostSettings: Sendable {
                 mailTo: alerts.mailTo, mailFrom: alerts.mailFrom, mailServer: alerts.mailServer, mailUser: alerts.mailUser,
                 mailPassword: alerts.mailPassword, webhook: alerts.webhook, proxy: alerts.proxy)
             return .alerts(.configure(wanted))
+        case .address:
+            guard let address = lost(\.address) else { return nil }
+            change.address = address
+            change.addressName = saved.addressName
         case .diskPaths:
             change = PoolSettingsChange(allowedDiskPaths: Array((lost(\.allowedDiskPaths) ?? []).prefix(PoolLimits.allowedDiskPaths)))
         case .secondFactor: change.requiresSecondFactor = lost(\.requiresSecondFactor)

@@ -143,9 +143,16 @@ struct RandomCommands {
     /// Changes random settings within their ranges. The times are short, so that they pass during the simulation.
     private mutating func settingsChange() -> PoolCommand {
         if random.happens(100_000) {
-            let certificate = WebCertificate(
-                chain: [1], privateKey: [2], names: ["pool\(random.below(9)).example"], expiresAt: state.poolTime)
-            return .setCertificate(random.happens(700_000) ? certificate : nil)
+            let number = random.below(9)
+            let isSet = random.happens(700_000)
+            let name = "pool\(number).example"
+            if number < 3, state.formatVersion >= PoolAddress.format {
+                var change = PoolSettingsChange()
+                change.address = isSet ? "192.0.2.\(number + 1)/24" : ""
+                change.addressName = isSet ? name : nil
+                return .changeSettings(change)
+            }
+            return .setCertificate(isSet ? WebCertificate(chain: [1], privateKey: [2], names: [name], expiresAt: state.poolTime) : nil)
         }
         if random.happens(200_000) {
             let members = state.activeServers.map { MemberReference.numbered($0.id) }

@@ -53,6 +53,32 @@ export function withReason(reason, work) {
 }
 export const presentReason = () => givenReason;
 
+/** Gets the event `move` when another server answers at the address of this page (see moves.js). */
+export const moves = new EventTarget();
+
+/**
+ * Fetches a whole answer. Returns nothing after a move, because a server without power would never end the request.
+ * @param {string} address @param {RequestInit} options
+ */
+export async function fetchUntilMove(address, { signal, ...options }) {
+  signal?.throwIfAborted();
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  signal?.addEventListener("abort", abort);
+  moves.addEventListener("move", abort);
+  try {
+    const answer = await fetch(address, { ...options, signal: controller.signal });
+    return { answer, text: await answer.text() };
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (controller.signal.aborted) return undefined;
+    throw error;
+  } finally {
+    signal?.removeEventListener("abort", abort);
+    moves.removeEventListener("move", abort);
+  }
+}
+
 /**
  * Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem.
  * @template {Method} M
@@ -73,18 +99,18 @@ export async function request(method, path, { body, query, reason = givenReason,
   if (method !== "GET" && !path.startsWith("/session")) headers["Idempotency-Key"] = crypto.randomUUID();
   const address = `/v1${path}${query ? `?${new URLSearchParams(Object.entries(query))}` : ""}`;
   const options = { method, headers, signal, body: body === undefined ? undefined : JSON.stringify(body) };
-  let answer;
-  for (let attempt = 0; !answer; attempt += 1) {
+  let whole;
+  for (let attempt = 0; !whole; attempt += 1) {
     try {
-      answer = await fetch(address, options);
+      whole = await fetchUntilMove(address, options);
     } catch (error) {
       if (error.name === "AbortError") throw error;
       if (!headers["Idempotency-Key"]) throw connectionLost();
       if (attempt > 0) throw outcomeUnknown();
     }
   }
+  const { answer, text } = whole;
   const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
-  const text = await answer.text();
   const document = isJSON ? JSON.parse(text) : text;
   if (!answer.ok)
     throw new Problem(isJSON ? document : { title: answer.statusText, detail: document, status: answer.status });

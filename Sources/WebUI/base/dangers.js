@@ -57,6 +57,7 @@ export const ACTIONS = table({
   eject: { word: "Eject", danger: DISRUPTIVE, warning: "The guest can no longer read the CD." },
   "ctrl-alt-del": { word: "Send Ctrl Alt Del", noun: "to", danger: DISRUPTIVE, warning: "Many guests reboot at once.", isUnrecorded: true },
   "remove-certificate": deletion("certificate", "Browsers warn again until they trust the pool's authority.", "Remove"),
+  "remove-pool-address": deletion("address", "Pages and scripts that use this address lose their connection.", "Remove"),
   "cancel-task": { word: "Cancel task", danger: DISRUPTIVE, warning: "The unfinished work of the task is discarded." },
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
   "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },

@@ -9,6 +9,7 @@ self.addEventListener("connect", (/** @type {MessageEvent} */ { ports: [port] })
   ports.add(port);
   port.onmessage = (/** @type {MessageEvent<FeedCommand>} */ { data }) => {
     if (data.command === "start") feed.start(data.features);
+    if (data.command === "reconnect") feed.reconnect();
     if (data.command === "stop") {
       feed.stop();
       feed.report("signed-out");

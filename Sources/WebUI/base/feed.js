@@ -68,6 +68,17 @@ export class PoolFeed {
     this.isPaused = false;
   }
 
+  /** Opens the stream again at once, because another server answers now. */
+  reconnect() {
+    if (this.state === "signed-out" || this.isPaused) return;
+    this.run += 1;
+    this.misses = 0;
+    this.source?.close();
+    clearTimeout(this.silence);
+    if (this.latest.master) this.watch(this.run);
+    else this.load(this.run);
+  }
+
   /** Everything that is known, for a tab that has just opened. */
   whole() {
     const lists = Object.entries(this.documents).map(([kind, known]) => [kind, [...known.values()]]);

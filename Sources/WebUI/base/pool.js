@@ -1,7 +1,9 @@
 // What the pages know about the pool. Every screen draws from a PoolView: the live one, or one of an earlier moment.
 import { createContext, useContext, useLayoutEffect, useState } from "./preact.js";
+import { moves } from "./api.js";
 import { Census } from "./census.js";
 import { firstMachines } from "./first.js";
+import { watchMoves } from "./moves.js";
 import { openStream } from "./stream.js";
 
 /** @type {Kind[]} */
@@ -292,6 +294,20 @@ function receive({ state, change }) {
 let stream;
 /** @param {FeedCommand} message */
 const send = (message) => (stream ??= openStream(receive, readKnown))(message);
+
+watchMoves(() => Boolean(now.pool?.address) && now.connection !== "signed-out");
+moves.addEventListener("move", () => send({ command: "reconnect" }));
+
+/** A number that grows with each move of the pool's address. An effect that depends on it opens its socket again. */
+export function useMoves() {
+  const [count, setCount] = useState(0);
+  useLayoutEffect(() => {
+    const note = () => setCount((former) => former + 1);
+    moves.addEventListener("move", note);
+    return () => moves.removeEventListener("move", note);
+  }, []);
+  return count;
+}
 
 /** @returns {KnownDocuments | undefined} */
 function readKnown() {

@@ -4,6 +4,8 @@ import { PoolFeed } from "./feed.js";
 
 /** The time for an answer of the worker. After it, the tab looks for itself whether the server answers. */
 const TIMEOUT = 2000;
+/** The same after a move of the pool's address, when the new server has already answered this tab. */
+const MOVE_TIMEOUT = 500;
 /** @param {number} milliseconds */
 const pause = (milliseconds) => new Promise((end) => setTimeout(end, milliseconds));
 
@@ -19,7 +21,11 @@ function openOwnStream(receive) {
     if (message.change && document.hidden) feed.pause();
   });
   document.addEventListener("visibilitychange", () => (document.hidden ? feed.pause() : feed.resume()));
-  return ({ command, features, known }) => (command === "stop" ? feed.stop() : feed.start(features, known));
+  return ({ command, features, known }) => {
+    if (command === "stop") feed.stop();
+    else if (command === "reconnect") feed.reconnect();
+    else feed.start(features, known);
+  };
 }
 
 /**
@@ -44,6 +50,8 @@ export function openStream(receive, readKnown) {
   /** @type {object} */
   let check;
   let isBroken = false;
+  /** True from a move until the worker has connected again. */
+  let hasMoved = false;
 
   /**
    * Leaves the worker if the server answers this tab, unless a message of the worker ends the check.
@@ -60,7 +68,7 @@ export function openStream(receive, readKnown) {
       );
       if (!isAnswered && present === check) receive({ state: "lost" });
       // After a restart of the server, the worker needs a moment to connect again.
-      if (!isAnswered || (state === "lost" && readKnown())) await pause(TIMEOUT);
+      if (!isAnswered || (state === "lost" && readKnown() && !hasMoved)) await pause(TIMEOUT);
     }
     if (present !== check) return;
     port.onmessage = null;
@@ -73,6 +81,7 @@ export function openStream(receive, readKnown) {
     if (!features) return;
     const wasLost = state === "lost";
     state = data.state ?? state;
+    if (data.state === "connected") hasMoved = false;
     // The lists arrive while the state is still "lost", and the worker does not send them again.
     if (data.change) receive({ change: data.change });
     // Without any data, only the check knows whether the server answers.
@@ -90,7 +99,10 @@ export function openStream(receive, readKnown) {
   window.addEventListener("pageshow", (event) => event.persisted && location.reload());
   return (message) => {
     if (own) return own(message);
-    if (message.command !== "stop") {
+    if (message.command === "reconnect") {
+      hasMoved = true;
+      begin(MOVE_TIMEOUT);
+    } else if (message.command !== "stop") {
       ({ features } = message);
       state = "loading";
       begin(isBroken ? 0 : TIMEOUT);

@@ -1,5 +1,5 @@
 // The uploads of this tab. Each sends its file in pieces (tus 1.0), and goes on after a lost connection, a click on a link or a reload.
-import { Problem, part, request } from "./api.js";
+import { Problem, fetchUntilMove, part, request } from "./api.js";
 import { now } from "./pool.js";
 import { forgetRecord, keyOf, readCopy, readRecords, saveCopy, saveRecord } from "./upload-store.js";
 import { workChanged } from "./work.js";
@@ -190,10 +190,11 @@ export class Upload {
       body: file.slice(offset, offset + PIECE),
     };
     try {
-      const answer = await fetch(`/v1/uploads/${this.record.task}`, { headers: VERSION, redirect: "manual", signal, ...piece });
+      const whole = await fetchUntilMove(`/v1/uploads/${this.record.task}`, { headers: VERSION, redirect: "manual", signal, ...piece });
+      if (!whole) return new Problem({ detail: "Another server answers now." });
+      const { answer, text } = whole;
       if (answer.type === "opaqueredirect")
         return new Problem({ status: 307, detail: "This server cannot pass the file on. Open a server that sees the repository." });
-      const text = await answer.text();
       if (answer.ok) return Number(answer.headers.get("Upload-Offset") ?? JSON.parse(text).offset);
       const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
       return new Problem(isJSON ? JSON.parse(text) : { title: `The server answered with ${answer.status}.`, status: answer.status });

@@ -13,6 +13,7 @@ import { AvailabilityCard } from "../components/protection.js";
 import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
 import { RequirementCard } from "./own-second-factor.js";
+import { AddressCard } from "./pool-address.js";
 
 /** @param {string} text */
 const lines = (text) =>
@@ -206,6 +207,7 @@ export function SettingsScreen() {
         <//>
       `}
       ${view.pool && html`<${AvailabilityCard} pool=${view.pool} canAct=${canAct} />`}
+      ${view.pool && html`<${AddressCard} pool=${view.pool} canAct=${canAct} />`}
       ${settings && html`<${RequirementCard} settings=${settings} canAct=${canAct} />`}
       <${JoinTokens} canAct=${canAct} index=${view.index} />
       <${CertificateCard} canAct=${canAct} index=${view.index} />

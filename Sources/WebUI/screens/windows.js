@@ -5,7 +5,7 @@ import { adoptStyles } from "../base/adopted-styles.js";
 import { get, part } from "../base/api.js";
 import { ACTIONS, menuItem } from "../base/dangers.js";
 import { displayKeyboard, terminalKeyboard } from "../base/keys.js";
-import { now, usePool } from "../base/pool.js";
+import { now, useMoves, usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
 import { hasConsole, keepPicture, sightOfCanvas, sightOfText, socketAddress } from "../base/screen-pictures.js";
 import { mayAct, useSession } from "../base/session.js";
@@ -174,6 +174,7 @@ export function ConsoleScreen({ name }) {
   const [terminal, setTerminal] = useState(/** @type {import("../parts/xterm.js").Terminal} */ (null));
   const [state, setState] = useState("Connecting …");
   const isPossible = !useObstacle(name);
+  const moveCount = useMoves();
   const send = (/** @type {string} */ text) =>
     socket.current?.readyState === WebSocket.OPEN && socket.current.send(new TextEncoder().encode(text));
   useStyleSheet("xterm.css");
@@ -234,7 +235,7 @@ export function ConsoleScreen({ name }) {
       clearTimeout(timer);
       Object.assign(socket.current, { onclose: null, onmessage: null }).close();
     };
-  }, [terminal, isPossible]);
+  }, [terminal, isPossible, moveCount]);
   const keyboard = terminalKeyboard(send, () => terminal?.modes.applicationCursorKeysMode);
   return html`<${Frame} name=${name} kind="console" state=${state} place=${place} keyboard=${keyboard} focus=${() => terminal?.focus()} />`;
 }
@@ -249,6 +250,7 @@ export function DisplayScreen({ name }) {
   const [state, setState] = useState("Connecting …");
   const [isAsking, setIsAsking] = useState(false);
   const isPossible = !useObstacle(name);
+  const moveCount = useMoves();
   useEffect(() => {
     if (!isPossible) return undefined;
     let [isOpen, timer] = [true, 0];
@@ -287,7 +289,7 @@ export function DisplayScreen({ name }) {
       screen.current?.disconnect();
       screen.current = undefined;
     };
-  }, [name, isPossible]);
+  }, [name, isPossible, moveCount]);
   const keyboard = displayKeyboard((keysym, code, isDown) => screen.current?.sendKey(keysym, code, isDown));
   return html`
     <${Frame} name=${name} kind="display" state=${state} place=${place} keyboard=${keyboard} focus=${() => screen.current?.focus()}>

@@ -58,7 +58,7 @@ type Change = { [K in Kind]?: Documents[K][] } & {
 };
 type ConnectionState = "loading" | "connected" | "lost" | "signed-out";
 type FeedMessage = { state?: ConnectionState; change?: Change };
-type FeedCommand = { command: "start" | "join" | "stop" | "leave"; features?: Session["features"]; known?: KnownDocuments };
+type FeedCommand = { command: "start" | "join" | "stop" | "leave" | "reconnect"; features?: Session["features"]; known?: KnownDocuments };
 
 // Parts of screens
 

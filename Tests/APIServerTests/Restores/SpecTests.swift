@@ -360,6 +360,8 @@ struct SpecTests {
         settings.availability.leaseMilliseconds = 45_000
         settings.availability.slotChoice = .none
         settings.requiresSecondFactor = true
+        settings.address = PoolAddress("10.0.0.200/24")
+        settings.addressName = "pool.example.org"
         let alerts = try AlertSettings().applying(
             AlertSettingsChange(
                 mailTo: ["a@example.org"], mailFrom: "b@example.org", mailServer: "smtps://mail", mailUser: "b", mailPassword: "secret",
@@ -379,7 +381,7 @@ struct SpecTests {
         expectWhole(settings.capacity, state.settings.capacity, blank: CapacitySettings())
         expectWhole(settings.availability, state.settings.availability, blank: AvailabilitySettings(), except: "slots termsChangedAt")
         #expect(await new.scene.gateway.state.alerts.settings == alerts)
-        #expect(confirmed == [.availability, .slots, .alerts, .diskPaths])
+        #expect(confirmed == [.availability, .slots, .alerts, .address, .diskPaths])
         #expect(parts.compactMap { $0.command(in: state) }.isEmpty)
         // The mirror of this type hides its secrets, so only its size shows a new property.
         #expect(MemoryLayout<AlertSettings>.size == MemoryLayout<SavedSettings.Alerts>.size)

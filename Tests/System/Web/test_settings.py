@@ -41,6 +41,23 @@ def test_all_servers_show_the_certificate_without_a_restart(tab, pool, tmp_path)
     screen.check()
 
 
+def test_an_administrator_sets_and_removes_the_address(tab):
+    screen = tab()
+    page = screen.open("settings")
+
+    page.get_by_role("button", name="Set address").click()
+    page.get_by_label("IP address").fill("192.0.2.10/24")
+    page.get_by_label("DNS name").fill(NAME)
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("link", name=NAME)).to_be_visible()
+    expect(page.get_by_text("No server", exact=True)).to_have_count(0)
+
+    page.get_by_role("button", name="Remove address").click()
+    page.get_by_role("dialog").get_by_role("button", name="Remove").click()
+    expect(page.get_by_role("link", name=NAME)).to_have_count(0)
+    screen.check()
+
+
 def test_an_administrator_chooses_the_voters(tab, pool):
     screen = tab()
     page = screen.open("settings")

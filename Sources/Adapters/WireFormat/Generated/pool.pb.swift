@@ -660,6 +660,43 @@ nonisolated struct WireSetCertificate: Sendable {
   fileprivate var _certificate: WireWebCertificate? = nil
 }
 
+nonisolated struct WireAddressReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var address: String = String()
+
+  var isHeld: Bool = false
+
+  var fault: WireMessage {
+    get {_fault ?? WireMessage()}
+    set {_fault = newValue}
+  }
+  /// Returns true if `fault` has been explicitly set.
+  var hasFault: Bool {self._fault != nil}
+  /// Clears the value of `fault`. Subsequent reads from it will return its default value.
+  mutating func clearFault() {self._fault = nil}
+
+  var certificate: WireWebCertificate {
+    get {_certificate ?? WireWebCertificate()}
+    set {_certificate = newValue}
+  }
+  /// Returns true if `certificate` has been explicitly set.
+  var hasCertificate: Bool {self._certificate != nil}
+  /// Clears the value of `certificate`. Subsequent reads from it will return its default value.
+  mutating func clearCertificate() {self._certificate = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _fault: WireMessage? = nil
+  fileprivate var _certificate: WireWebCertificate? = nil
+}
+
 nonisolated struct WireAddresses: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -774,93 +811,115 @@ nonisolated struct WireCapacity: Sendable {
   fileprivate var _balanceQuietSeconds: Int64? = nil
 }
 
-nonisolated struct WireChangeSettings: Sendable {
+nonisolated struct WireChangeSettings: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var capacity: WireCapacity {
-    get {_capacity ?? WireCapacity()}
-    set {_capacity = newValue}
+    get {_storage._capacity ?? WireCapacity()}
+    set {_uniqueStorage()._capacity = newValue}
   }
   /// Returns true if `capacity` has been explicitly set.
-  var hasCapacity: Bool {self._capacity != nil}
+  var hasCapacity: Bool {_storage._capacity != nil}
   /// Clears the value of `capacity`. Subsequent reads from it will return its default value.
-  mutating func clearCapacity() {self._capacity = nil}
+  mutating func clearCapacity() {_uniqueStorage()._capacity = nil}
 
   var overcommitRatio: Int64 {
-    get {_overcommitRatio ?? 0}
-    set {_overcommitRatio = newValue}
+    get {_storage._overcommitRatio ?? 0}
+    set {_uniqueStorage()._overcommitRatio = newValue}
   }
   /// Returns true if `overcommitRatio` has been explicitly set.
-  var hasOvercommitRatio: Bool {self._overcommitRatio != nil}
+  var hasOvercommitRatio: Bool {_storage._overcommitRatio != nil}
   /// Clears the value of `overcommitRatio`. Subsequent reads from it will return its default value.
-  mutating func clearOvercommitRatio() {self._overcommitRatio = nil}
+  mutating func clearOvercommitRatio() {_uniqueStorage()._overcommitRatio = nil}
 
   var voterLimit: Int64 {
-    get {_voterLimit ?? 0}
-    set {_voterLimit = newValue}
+    get {_storage._voterLimit ?? 0}
+    set {_uniqueStorage()._voterLimit = newValue}
   }
   /// Returns true if `voterLimit` has been explicitly set.
-  var hasVoterLimit: Bool {self._voterLimit != nil}
+  var hasVoterLimit: Bool {_storage._voterLimit != nil}
   /// Clears the value of `voterLimit`. Subsequent reads from it will return its default value.
-  mutating func clearVoterLimit() {self._voterLimit = nil}
+  mutating func clearVoterLimit() {_uniqueStorage()._voterLimit = nil}
 
   var voterReplacementNanoseconds: Int64 {
-    get {_voterReplacementNanoseconds ?? 0}
-    set {_voterReplacementNanoseconds = newValue}
+    get {_storage._voterReplacementNanoseconds ?? 0}
+    set {_uniqueStorage()._voterReplacementNanoseconds = newValue}
   }
   /// Returns true if `voterReplacementNanoseconds` has been explicitly set.
-  var hasVoterReplacementNanoseconds: Bool {self._voterReplacementNanoseconds != nil}
+  var hasVoterReplacementNanoseconds: Bool {_storage._voterReplacementNanoseconds != nil}
   /// Clears the value of `voterReplacementNanoseconds`. Subsequent reads from it will return its default value.
-  mutating func clearVoterReplacementNanoseconds() {self._voterReplacementNanoseconds = nil}
+  mutating func clearVoterReplacementNanoseconds() {_uniqueStorage()._voterReplacementNanoseconds = nil}
 
   /// Sets the pool's time to that of the entry.
-  var correctsTime: Bool = false
+  var correctsTime: Bool {
+    get {_storage._correctsTime}
+    set {_uniqueStorage()._correctsTime = newValue}
+  }
 
-  var allowedDiskPaths: [String] = []
+  var allowedDiskPaths: [String] {
+    get {_storage._allowedDiskPaths}
+    set {_uniqueStorage()._allowedDiskPaths = newValue}
+  }
 
-  var disallowedDiskPaths: [String] = []
+  var disallowedDiskPaths: [String] {
+    get {_storage._disallowedDiskPaths}
+    set {_uniqueStorage()._disallowedDiskPaths = newValue}
+  }
 
   /// An empty list lets the pool choose.
   var voters: WirePreferredServers {
-    get {_voters ?? WirePreferredServers()}
-    set {_voters = newValue}
+    get {_storage._voters ?? WirePreferredServers()}
+    set {_uniqueStorage()._voters = newValue}
   }
   /// Returns true if `voters` has been explicitly set.
-  var hasVoters: Bool {self._voters != nil}
+  var hasVoters: Bool {_storage._voters != nil}
   /// Clears the value of `voters`. Subsequent reads from it will return its default value.
-  mutating func clearVoters() {self._voters = nil}
+  mutating func clearVoters() {_uniqueStorage()._voters = nil}
 
   var availability: WireAvailabilityChange {
-    get {_availability ?? WireAvailabilityChange()}
-    set {_availability = newValue}
+    get {_storage._availability ?? WireAvailabilityChange()}
+    set {_uniqueStorage()._availability = newValue}
   }
   /// Returns true if `availability` has been explicitly set.
-  var hasAvailability: Bool {self._availability != nil}
+  var hasAvailability: Bool {_storage._availability != nil}
   /// Clears the value of `availability`. Subsequent reads from it will return its default value.
-  mutating func clearAvailability() {self._availability = nil}
+  mutating func clearAvailability() {_uniqueStorage()._availability = nil}
 
   var requiresSecondFactor: Bool {
-    get {_requiresSecondFactor ?? false}
-    set {_requiresSecondFactor = newValue}
+    get {_storage._requiresSecondFactor ?? false}
+    set {_uniqueStorage()._requiresSecondFactor = newValue}
   }
   /// Returns true if `requiresSecondFactor` has been explicitly set.
-  var hasRequiresSecondFactor: Bool {self._requiresSecondFactor != nil}
+  var hasRequiresSecondFactor: Bool {_storage._requiresSecondFactor != nil}
   /// Clears the value of `requiresSecondFactor`. Subsequent reads from it will return its default value.
-  mutating func clearRequiresSecondFactor() {self._requiresSecondFactor = nil}
+  mutating func clearRequiresSecondFactor() {_uniqueStorage()._requiresSecondFactor = nil}
+
+  /// An empty text removes the value.
+  var address: String {
+    get {_storage._address ?? String()}
+    set {_uniqueStorage()._address = newValue}
+  }
+  /// Returns true if `address` has been explicitly set.
+  var hasAddress: Bool {_storage._address != nil}
+  /// Clears the value of `address`. Subsequent reads from it will return its default value.
+  mutating func clearAddress() {_uniqueStorage()._address = nil}
+
+  var addressName: String {
+    get {_storage._addressName ?? String()}
+    set {_uniqueStorage()._addressName = newValue}
+  }
+  /// Returns true if `addressName` has been explicitly set.
+  var hasAddressName: Bool {_storage._addressName != nil}
+  /// Clears the value of `addressName`. Subsequent reads from it will return its default value.
+  mutating func clearAddressName() {_uniqueStorage()._addressName = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _capacity: WireCapacity? = nil
-  fileprivate var _overcommitRatio: Int64? = nil
-  fileprivate var _voterLimit: Int64? = nil
-  fileprivate var _voterReplacementNanoseconds: Int64? = nil
-  fileprivate var _voters: WirePreferredServers? = nil
-  fileprivate var _availability: WireAvailabilityChange? = nil
-  fileprivate var _requiresSecondFactor: Bool? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireHello: Sendable {
@@ -5240,6 +5299,14 @@ nonisolated struct WireCommand: @unchecked Sendable {
     set {_uniqueStorage()._kind = .setCertificate(newValue)}
   }
 
+  var addressReported: WireAddressReport {
+    get {
+      if case .addressReported(let v)? = _storage._kind {return v}
+      return WireAddressReport()
+    }
+    set {_uniqueStorage()._kind = .addressReported(newValue)}
+  }
+
   var backup: WireBackupCommand {
     get {
       if case .backup(let v)? = _storage._kind {return v}
@@ -5371,6 +5438,7 @@ nonisolated struct WireCommand: @unchecked Sendable {
     case group(WireGroupRequest)
     case createGroup(WireCreateGroup)
     case setCertificate(WireSetCertificate)
+    case addressReported(WireAddressReport)
     case backup(WireBackupCommand)
     case alerts(WireAlertCommand)
     case network(WireNetworkCommand)
@@ -10861,6 +10929,33 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   /// Clears the value of `webCertificate`. Subsequent reads from it will return its default value.
   mutating func clearWebCertificate() {_uniqueStorage()._webCertificate = nil}
 
+  var address: String {
+    get {_storage._address ?? String()}
+    set {_uniqueStorage()._address = newValue}
+  }
+  /// Returns true if `address` has been explicitly set.
+  var hasAddress: Bool {_storage._address != nil}
+  /// Clears the value of `address`. Subsequent reads from it will return its default value.
+  mutating func clearAddress() {_uniqueStorage()._address = nil}
+
+  var addressName: String {
+    get {_storage._addressName ?? String()}
+    set {_uniqueStorage()._addressName = newValue}
+  }
+  /// Returns true if `addressName` has been explicitly set.
+  var hasAddressName: Bool {_storage._addressName != nil}
+  /// Clears the value of `addressName`. Subsequent reads from it will return its default value.
+  mutating func clearAddressName() {_uniqueStorage()._addressName = nil}
+
+  var addressReport: WireAddressReport {
+    get {_storage._addressReport ?? WireAddressReport()}
+    set {_uniqueStorage()._addressReport = newValue}
+  }
+  /// Returns true if `addressReport` has been explicitly set.
+  var hasAddressReport: Bool {_storage._addressReport != nil}
+  /// Clears the value of `addressReport`. Subsequent reads from it will return its default value.
+  mutating func clearAddressReport() {_uniqueStorage()._addressReport = nil}
+
   var networks: WireNetworkState {
     get {_storage._networks ?? WireNetworkState()}
     set {_uniqueStorage()._networks = newValue}
@@ -12552,6 +12647,60 @@ nonisolated extension WireSetCertificate: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
+nonisolated extension WireAddressReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AddressReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}address\0\u{3}is_held\0\u{1}fault\0\u{1}certificate\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isHeld) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._fault) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._certificate) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
+    }
+    if self.isHeld != false {
+      try visitor.visitSingularBoolField(value: self.isHeld, fieldNumber: 3)
+    }
+    try { if let v = self._fault {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._certificate {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAddressReport, rhs: WireAddressReport) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.isHeld != rhs.isHeld {return false}
+    if lhs._fault != rhs._fault {return false}
+    if lhs._certificate != rhs._certificate {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireAddresses: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Addresses"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}peer\0\u{1}query\0")
@@ -12736,78 +12885,146 @@ nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+
+  fileprivate class _StorageClass {
+    var _capacity: WireCapacity? = nil
+    var _overcommitRatio: Int64? = nil
+    var _voterLimit: Int64? = nil
+    var _voterReplacementNanoseconds: Int64? = nil
+    var _correctsTime: Bool = false
+    var _allowedDiskPaths: [String] = []
+    var _disallowedDiskPaths: [String] = []
+    var _voters: WirePreferredServers? = nil
+    var _availability: WireAvailabilityChange? = nil
+    var _requiresSecondFactor: Bool? = nil
+    var _address: String? = nil
+    var _addressName: String? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _capacity = source._capacity
+      _overcommitRatio = source._overcommitRatio
+      _voterLimit = source._voterLimit
+      _voterReplacementNanoseconds = source._voterReplacementNanoseconds
+      _correctsTime = source._correctsTime
+      _allowedDiskPaths = source._allowedDiskPaths
+      _disallowedDiskPaths = source._disallowedDiskPaths
+      _voters = source._voters
+      _availability = source._availability
+      _requiresSecondFactor = source._requiresSecondFactor
+      _address = source._address
+      _addressName = source._addressName
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt64Field(value: &self._overcommitRatio) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self._voterLimit) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self._voterReplacementNanoseconds) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.correctsTime) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
-      case 90: try { try decoder.decodeRepeatedStringField(value: &self.allowedDiskPaths) }()
-      case 91: try { try decoder.decodeRepeatedStringField(value: &self.disallowedDiskPaths) }()
-      case 100: try { try decoder.decodeSingularMessageField(value: &self._availability) }()
-      case 135: try { try decoder.decodeSingularMessageField(value: &self._capacity) }()
-      case 300: try { try decoder.decodeSingularBoolField(value: &self._requiresSecondFactor) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularInt64Field(value: &_storage._overcommitRatio) }()
+        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._voterLimit) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._voterReplacementNanoseconds) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._correctsTime) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._voters) }()
+        case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._allowedDiskPaths) }()
+        case 91: try { try decoder.decodeRepeatedStringField(value: &_storage._disallowedDiskPaths) }()
+        case 100: try { try decoder.decodeSingularMessageField(value: &_storage._availability) }()
+        case 135: try { try decoder.decodeSingularMessageField(value: &_storage._capacity) }()
+        case 300: try { try decoder.decodeSingularBoolField(value: &_storage._requiresSecondFactor) }()
+        case 340: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
+        case 341: try { try decoder.decodeSingularStringField(value: &_storage._addressName) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._overcommitRatio {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._voterLimit {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._voterReplacementNanoseconds {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
-    } }()
-    if self.correctsTime != false {
-      try visitor.visitSingularBoolField(value: self.correctsTime, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._overcommitRatio {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._voterLimit {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._voterReplacementNanoseconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+      } }()
+      if _storage._correctsTime != false {
+        try visitor.visitSingularBoolField(value: _storage._correctsTime, fieldNumber: 6)
+      }
+      try { if let v = _storage._voters {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._allowedDiskPaths.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._allowedDiskPaths, fieldNumber: 90)
+      }
+      if !_storage._disallowedDiskPaths.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._disallowedDiskPaths, fieldNumber: 91)
+      }
+      try { if let v = _storage._availability {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+      } }()
+      try { if let v = _storage._capacity {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
+      } }()
+      try { if let v = _storage._requiresSecondFactor {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 300)
+      } }()
+      try { if let v = _storage._address {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 340)
+      } }()
+      try { if let v = _storage._addressName {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 341)
+      } }()
     }
-    try { if let v = self._voters {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if !self.allowedDiskPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.allowedDiskPaths, fieldNumber: 90)
-    }
-    if !self.disallowedDiskPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.disallowedDiskPaths, fieldNumber: 91)
-    }
-    try { if let v = self._availability {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
-    } }()
-    try { if let v = self._capacity {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
-    } }()
-    try { if let v = self._requiresSecondFactor {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 300)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireChangeSettings, rhs: WireChangeSettings) -> Bool {
-    if lhs._capacity != rhs._capacity {return false}
-    if lhs._overcommitRatio != rhs._overcommitRatio {return false}
-    if lhs._voterLimit != rhs._voterLimit {return false}
-    if lhs._voterReplacementNanoseconds != rhs._voterReplacementNanoseconds {return false}
-    if lhs.correctsTime != rhs.correctsTime {return false}
-    if lhs.allowedDiskPaths != rhs.allowedDiskPaths {return false}
-    if lhs.disallowedDiskPaths != rhs.disallowedDiskPaths {return false}
-    if lhs._voters != rhs._voters {return false}
-    if lhs._availability != rhs._availability {return false}
-    if lhs._requiresSecondFactor != rhs._requiresSecondFactor {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._capacity != rhs_storage._capacity {return false}
+        if _storage._overcommitRatio != rhs_storage._overcommitRatio {return false}
+        if _storage._voterLimit != rhs_storage._voterLimit {return false}
+        if _storage._voterReplacementNanoseconds != rhs_storage._voterReplacementNanoseconds {return false}
+        if _storage._correctsTime != rhs_storage._correctsTime {return false}
+        if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}
+        if _storage._disallowedDiskPaths != rhs_storage._disallowedDiskPaths {return false}
+        if _storage._voters != rhs_storage._voters {return false}
+        if _storage._availability != rhs_storage._availability {return false}
+        if _storage._requiresSecondFactor != rhs_storage._requiresSecondFactor {return false}
+        if _storage._address != rhs_storage._address {return false}
+        if _storage._addressName != rhs_storage._addressName {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19992,7 +20209,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0\u{2}-network\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0\u{2}-network\0\u{4}<address_reported\0")
 
   fileprivate class _StorageClass {
     var _kind: WireCommand.OneOf_Kind?
@@ -20577,6 +20794,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
             _storage._kind = .network(v)
           }
         }()
+        case 340: try {
+          var v: WireAddressReport?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .addressReported(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .addressReported(v)
+          }
+        }()
         default: break
         }
       }
@@ -20765,6 +20995,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
       case .network?: try {
         guard case .network(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+      }()
+      case .addressReported?: try {
+        guard case .addressReported(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
       }()
       case nil: break
       }
@@ -29775,7 +30009,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -29822,6 +30056,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _backups: WireBackupState? = nil
     var _chosenVoters: [UInt64] = []
     var _webCertificate: WireWebCertificate? = nil
+    var _address: String? = nil
+    var _addressName: String? = nil
+    var _addressReport: WireAddressReport? = nil
     var _networks: WireNetworkState? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -29877,6 +30114,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _backups = source._backups
       _chosenVoters = source._chosenVoters
       _webCertificate = source._webCertificate
+      _address = source._address
+      _addressName = source._addressName
+      _addressReport = source._addressReport
       _networks = source._networks
     }
   }
@@ -29941,6 +30181,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 236: try { try decoder.decodeRepeatedMessageField(value: &_storage._restoreTests) }()
         case 280: try { try decoder.decodeSingularMessageField(value: &_storage._networks) }()
         case 300: try { try decoder.decodeSingularBoolField(value: &_storage._requiresSecondFactor) }()
+        case 340: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
+        case 341: try { try decoder.decodeSingularStringField(value: &_storage._addressName) }()
+        case 342: try { try decoder.decodeSingularMessageField(value: &_storage._addressReport) }()
         default: break
         }
       }
@@ -30088,6 +30331,15 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if _storage._requiresSecondFactor != false {
         try visitor.visitSingularBoolField(value: _storage._requiresSecondFactor, fieldNumber: 300)
       }
+      try { if let v = _storage._address {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 340)
+      } }()
+      try { if let v = _storage._addressName {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 341)
+      } }()
+      try { if let v = _storage._addressReport {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 342)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -30141,6 +30393,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._backups != rhs_storage._backups {return false}
         if _storage._chosenVoters != rhs_storage._chosenVoters {return false}
         if _storage._webCertificate != rhs_storage._webCertificate {return false}
+        if _storage._address != rhs_storage._address {return false}
+        if _storage._addressName != rhs_storage._addressName {return false}
+        if _storage._addressReport != rhs_storage._addressReport {return false}
         if _storage._networks != rhs_storage._networks {return false}
         return true
       }

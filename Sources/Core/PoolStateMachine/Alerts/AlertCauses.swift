@@ -34,7 +34,9 @@ package struct AlertCauses {
     ///   - authorityEnd: the end of the certificate of the pool's authority.
     package func ofPool(lackOfRoom: Message?, authorityEnd: PoolTime) -> [AlertFinding] {
         let servers = state.activeServers.compactMap(finding)
-        let others = [machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd), secrets]
+        let others = [
+            machinesDown, room(lackOfRoom), failedReboot, webCertificate, authority(ending: authorityEnd), secrets, state.addressFinding,
+        ]
         let backups = state.backupFindings(at: time) + [Self.failedRestoreTests(in: state)].compactMap(\.self)
         let protection = leases + crashes + [freezes, endedProtection].compactMap(\.self)
         return servers + protection + repositories + deliveries + backups + others.compactMap(\.self)

@@ -50,9 +50,10 @@ enum GuestCommands {
         try InterfaceReview(of: machine, state).requireShares()
     }
 
-    /// Refuses a new server whose address a guest has. That guest would cut it off.
+    /// Refuses a new server whose address the pool or a guest has. The server would be cut off.
     static func requireFreeAddress(of joiner: NewServer, _ state: PoolState) throws(Refused) {
         for address in Server(id: ServerID(1), joiner).knownAddresses {
+            guard address != state.settings.address?.ip else { throw Refused(.networkConflict, .serverHasPoolAddress(address: address)) }
             let networks = state.machines.addresses.networks(with: address)
             guard networks.contains(where: { state.networks[$0]?.kind != .private }) else { continue }
             throw Refused(.networkConflict, .serverAddressHeld(address: address))

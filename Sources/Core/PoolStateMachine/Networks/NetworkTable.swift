@@ -88,7 +88,8 @@ package struct ReservedAddresses {
 
     /// - Parameter network: nil for a bridge without a record.
     package init(in network: Network?, _ state: PoolState) {
-        servers = network?.kind == .private ? [] : Set(state.activeServers.flatMap(\.knownAddresses)).sorted()
+        let all = state.activeServers.flatMap(\.knownAddresses) + [state.settings.address?.ip].compactMap(\.self)
+        servers = network?.kind == .private ? [] : Set(all).sorted()
         services = network.map { $0.ranges.compactMap(\.gateway) + $0.nameServers } ?? []
     }
 }

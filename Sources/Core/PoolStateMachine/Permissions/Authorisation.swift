@@ -104,7 +104,7 @@ enum Authorisation {
         case .backup(.begin): nil
         case .backup(.report): nil
         case .backup: .administer
-        case .network(.report): nil
+        case .network(.report), .addressReported: nil
         case .network: .administer
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
@@ -133,6 +133,7 @@ enum Authorisation {
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
         case .backup(.report): return true
+        case .addressReported(let report): return report.server == server
         case .restore(.reportTest(_, let named, _)): return named == server
         case .maintain(.report(let named, _, _)), .network(.report(let named, _, _)): return named == server
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),

@@ -15,6 +15,7 @@ struct SettingsReview {
         var settings = state.settings
         if let references = change.voters { settings.voters = try voters(references) }
         if let wanted = change.availability { settings.availability = try AvailabilityReview(state).approve(wanted) }
+        try PoolAddressReview(state).apply(change, to: &settings)
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
         settings.capacity = settings.capacity.changed(by: change.capacity)
         settings.requiresSecondFactor = change.requiresSecondFactor ?? settings.requiresSecondFactor
@@ -112,6 +113,9 @@ struct SettingsReview {
         }
         if state.settings.requiresSecondFactor != former.requiresSecondFactor {
             changes.append(.secondFactorRequirementChanged(on: state.settings.requiresSecondFactor))
+        }
+        if state.settings.address != former.address || state.settings.addressName != former.addressName {
+            changes.append(.poolAddressChanged(address: state.settings.address?.description, name: state.settings.addressName))
         }
         let capacity = state.settings.capacity
         if capacity.admission != former.capacity.admission { changes.append(.admissionChanged(admission: capacity.admission.rawValue)) }

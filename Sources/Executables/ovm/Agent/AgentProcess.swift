@@ -168,6 +168,7 @@ struct AgentProcess {
         let alerts = AlertDuty(
             on: ServerID(configuration.server), pool: loop, clock: SystemClock(), directory: directory, log: Logger(label: "ovm.alerts")
         ) { (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.authority.certificate)) }
+        let addresses = AgentNetworks.addresses(configuration, queryHost: query.host)
         let server = APIListener(
             configuration: APIListenerConfiguration(
                 host: query.host, port: query.port, tls: certificates.query, issuer: certificates.issuer,
@@ -178,7 +179,7 @@ struct AgentProcess {
             monitoring: APIMonitoring(
                 factory: store, sources: [ProcessFigures(), loop, storage, network, renewal, store],
                 usage: { () async throws(HypervisorError) in try await hypervisor.usage() }, history: history,
-                members: MemberQueries(pool: configuration.pool, directory: directory), networks: networks?.host),
+                members: MemberQueries(pool: configuration.pool, directory: directory), networks: networks?.host, addresses: addresses),
             review: .ofAllHypervisors, consoles: consoles, volumes: volumes,
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
@@ -190,6 +191,8 @@ struct AgentProcess {
         let restoreTests = RestoreTester(
             on: ServerID(configuration.server), pool: loop, archive: archive, backups: backups, consoles: machines, guests: volumes,
             clock: SystemClock(), review: .ofAllHypervisors)
+        let address = AddressKeeper(
+            on: ServerID(configuration.server), host: addresses, listener: server, log: Logger(label: "ovm.networks"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
         let (leases, boot) = (try AgentLeases(configuration, directory), try await hypervisor.bootIdentifier())
         log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
@@ -200,7 +203,7 @@ struct AgentProcess {
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await backups.run() }, { await restoreTests.run() }, { await networks?.run(beside: loop) },
-                    { await leases.keepNote(boot: boot, loop) },
+                    { await leases.keepNote(boot: boot, loop) }, { await address.run(in: loop) },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])

@@ -46,6 +46,7 @@ package struct ServerReference: APIObject {
 package struct PoolDocument: APIObject {
     package var id: String
     package var name: String
+    package var address: PoolAddressDocument?
     package var authority: String
     package var formatVersion: Int
     package var time: APITime
@@ -64,6 +65,7 @@ package struct PoolDocument: APIObject {
         [
             Field("id", "The pool's UUID."),
             Field("name", "The pool's name."),
+            Field("address", "The pool's own address; absent if it has none."),
             Field("authority", "The SHA-256 of the public key of the pool's authority, in hexadecimal."),
             Field("formatVersion", "The format version by which commands are applied."),
             Field("time", "The pool time."),
@@ -111,6 +113,8 @@ package struct PoolSettingsDocument: APIObject {
     package var highAvailability: AvailabilitySettingsDocument?
     package var allowedDiskPaths: [String]?
     package var requireSecondFactor: Bool?
+    package var address: String?
+    package var addressName: String?
     package var changedAt: UInt64
 
     package static let schema = SchemaNotes(
@@ -128,6 +132,8 @@ package struct PoolSettingsDocument: APIObject {
                 "allowedDiskPaths",
                 "Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none."),
             Field("requireSecondFactor", "Whether each login with a password needs a second factor."),
+            Field("address", "The pool's virtual IP address with its prefix length; absent if it has none."),
+            Field("addressName", "The DNS name of that address; absent if it has none."),
             Field("changedAt", "The log index of the last change; 0 before the first."),
         ])
 
@@ -139,6 +145,23 @@ package struct PoolSettingsDocument: APIObject {
         self.voterReplacementSeconds = voterReplacementSeconds
         self.allowedDiskPaths = allowedDiskPaths
         self.changedAt = changedAt
+    }
+}
+
+package struct PoolAddressDocument: APIObject {
+    package var url: String
+    package var server: String?
+
+    package static let schema = SchemaNotes(
+        "PoolAddress", "The virtual IP address that moves between the servers.",
+        [
+            Field("url", "The URL of the web UI at this address."),
+            Field("server", "The server that holds the address; absent if none does."),
+        ])
+
+    package init(url: String, server: String?) {
+        self.url = url
+        self.server = server
     }
 }
 
@@ -231,6 +254,8 @@ package struct ChangeSettingsRequest: APIObject {
     package var allowDiskPaths: [String]?
     package var disallowDiskPaths: [String]?
     package var requireSecondFactor: Bool?
+    package var address: String?
+    package var addressName: String?
     package var correctTime: Bool?
 
     package static let schema = SchemaNotes(
@@ -259,6 +284,8 @@ package struct ChangeSettingsRequest: APIObject {
                 Whether each login with a password needs a second factor. True ends the sessions of accounts that have only a password, \
                 except the caller's.
                 """),
+            Field("address", "A free IP address for the pool, such as `10.0.0.10/24`. An empty text removes the address and its name."),
+            Field("addressName", "A DNS name of the pool's address, for its certificate. An empty text removes the name."),
             Field("correctTime", "Whether to set the pool's time back to the real time, after a wrong clock had put it ahead."),
         ])
 

@@ -33,7 +33,7 @@ extension API {
             from `allowedDiskPaths`. Both are lists of absolute paths. Send `correctTime` if a wrong clock has moved the pool's time into \
             the future. The pool then takes the time from the clocks of a majority of the voting servers. Tokens and accounts from the \
             wrong time expire as if they were created now.
-            """, problems: [.notFound])
+            """, problems: [.notFound, .conflict])
     }
 
     package static var showAuthority: Endpoint<NoBody, AuthorityDocument> {

@@ -69,7 +69,17 @@ package enum FirstContact {
             throw .taskFailed(cause: "\(failure) Check the address and the port, and that the server's agent is running.")
         }
         defer { channel.close(promise: nil) }
-        do { return try await identity.futureResult.get() } catch { throw wrongPort(address) }
+        do {
+            return try await identity.futureResult.get()
+        } catch TLSError.certificateRefused(.noIdentity) {
+            throw .taskFailed(
+                cause: """
+                    \(address) answers, but not with the key of an ovm server. Name one of the servers, not the address of the pool, and \
+                    check the port (the default is \(NetworkAddress.standardAPIPort)).
+                    """)
+        } catch {
+            throw wrongPort(address)
+        }
     }
 }
 

@@ -8,6 +8,7 @@ package enum PoolText {
         let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
         var list = PropertyList()
         list.add("pool", "\(pool.name) (\(pool.id))")
+        list.add("address", pool.address.map { "\($0.url) (held by \($0.server ?? "no server"))" })
         list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
@@ -32,6 +33,8 @@ package enum PoolText {
 
     package static func properties(of settings: PoolSettingsDocument) -> PropertyList {
         var list = PropertyList()
+        list.add("address", settings.address)
+        list.add("address name", settings.addressName)
         list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
         list.add("chosen voters", settings.voters?.joined(separator: ", "))
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")

@@ -3,6 +3,7 @@ import APIDocuments
 import Balancing
 package import Logging
 package import MachineDrafts
+package import NetworkPorts
 import NIOCore
 import NIOPosix
 package import OpenSSLTransport
@@ -48,6 +49,8 @@ package struct APIListener: Sendable {
     private let configuration: APIListenerConfiguration
     private let service: PoolAPI
     private let responder: APIResponder
+    private let poolAddress: AddressListener
+    private let connections = AsyncStream.makeStream(of: OpenConnection.self)
 
     private let ports: AsyncStream<Int>
     private let portKnown: AsyncStream<Int>.Continuation
@@ -67,6 +70,7 @@ package struct APIListener: Sendable {
             generation: configuration.generation, audit: audit, volumes: volumes, signOn: signOn, alerts: alerts, backups: backups,
             pages: pages, rehearsals: rehearsals, forwarding: forwarding, crashes: crashes)
         responder = APIResponder(service: service, log: logger)
+        poolAddress = AddressListener(configuration)
         (ports, portKnown) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -81,8 +85,21 @@ package struct APIListener: Sendable {
     /// - Throws: an error if the address cannot be used.
     package func run() async throws {
         defer { portKnown.finish() }
-        let (connections, accepted) = AsyncStream.makeStream(of: OpenConnection.self)
-        let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let listener = try await bootstrap().bind(host: configuration.host, port: configuration.port).get()
+        listener.closeFuture.whenComplete { _ in connections.continuation.finish() }
+        if let port = listener.localAddress?.port { portKnown.yield(port) }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await service.audit.keepReporting() }
+            group.addTask { await AutomaticBalance(service.pool, capacity: service.capacity, clock: service.clock).run() }
+            for await connection in connections.stream { group.addTask { await connection.keep() } }
+            listener.close(promise: nil)
+            group.cancelAll()
+        }
+        try await listener.closeFuture.get()
+    }
+
+    private func bootstrap() -> ServerBootstrap {
+        ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
@@ -94,24 +111,13 @@ package struct APIListener: Sendable {
             .childChannelOption(.maxMessagesPerRead, value: 1)
             // An upload needs half as many reads with a larger buffer.
             .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2_048, maximum: 131_072))
-            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try self.accept(channel, accepted) } }
-            .bind(host: configuration.host, port: configuration.port).get()
-        listener.closeFuture.whenComplete { _ in accepted.finish() }
-        if let port = listener.localAddress?.port { portKnown.yield(port) }
-        await withDiscardingTaskGroup { group in
-            group.addTask { await service.audit.keepReporting() }
-            group.addTask { await AutomaticBalance(service.pool, capacity: service.capacity, clock: service.clock).run() }
-            for await connection in connections { group.addTask { await connection.keep() } }
-            listener.close(promise: nil)
-            group.cancelAll()
-        }
-        try await listener.closeFuture.get()
+            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try self.accept(channel) } }
     }
 
     /// The error that closes a new connection.
     private struct ConnectionRefused: Error {}
 
-    private func accept(_ channel: any Channel, _ accepted: AsyncStream<OpenConnection>.Continuation) throws {
+    private func accept(_ channel: any Channel) throws {
         let now = MonotonicInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds))
         // The connection is closed before TLS starts, because this must cost less than connecting.
         guard let permit = service.rateLimiter.enter(ClientAddress(channel.remoteAddress), at: now, close: { channel.close(promise: nil) })
@@ -119,11 +125,24 @@ package struct APIListener: Sendable {
         channel.closeFuture.whenComplete { _ in permit.leave() }
         var limits = TLSLimits()
         limits.handshakeTimeout = configuration.timeouts.handshake
-        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting, limits: limits))
+        let context = poolAddress.admit(channel) ?? configuration.tls.context
+        try channel.pipeline.syncOperations.addHandler(context.makeHandler(.accepting, limits: limits))
         let ended = try HTTPConnection.install(on: channel, responder, permit, timeouts: configuration.timeouts)
         let connection = OpenConnection(channel: channel, ended: ended)
-        if case .terminated = accepted.yield(connection) { throw ConnectionRefused() }
+        if case .terminated = connections.continuation.yield(connection) { throw ConnectionRefused() }
     }
+}
+
+extension APIListener: AddressListenerPort {
+    package func listen(at ip: IPAddress, port: Int, names: [String], certificate: WebCertificate?) async throws(NetworkError)
+        -> WebCertificate
+    {
+        let shown = try poolAddress.present(certificate, names: names, at: ip)
+        try await poolAddress.bind(ip, port: port, with: bootstrap)
+        return shown
+    }
+
+    package func stopListening() async { await poolAddress.close() }
 }
 
 private struct OpenConnection: Sendable {

@@ -99,6 +99,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
     }
 
     private enum Key: String, CodingKey {
+        case address
         case machinesWithoutBackupPlan, openAlerts, highAvailability
         case id, name, authority, formatVersion, settings, servers, machines, capacity, free, blockedReasons
     }
@@ -109,6 +110,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
         try members.encodeIfPresent(pool.openAlerts, forKey: .openAlerts)
         try members.encodeIfPresent(pool.machinesWithoutBackupPlan, forKey: .machinesWithoutBackupPlan)
         try members.encode(pool.name, forKey: .name)
+        try members.encodeIfPresent(pool.address, forKey: .address)
         try members.encode(pool.authority, forKey: .authority)
         try members.encode(pool.formatVersion, forKey: .formatVersion)
         try members.encode(pool.settings, forKey: .settings)

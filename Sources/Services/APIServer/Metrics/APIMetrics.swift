@@ -14,6 +14,7 @@ package struct APIMonitoring: Sendable {
     let history: UsageHistory?
     let members: (any MemberReading)?
     let networks: (any NetworkPort)?
+    let addresses: (any AddressPort)?
 
     /// Reads the resources that the pool's domains use, from this server's hypervisor.
     package typealias Usage = @Sendable () async throws(HypervisorError) -> [DomainUsage]
@@ -25,12 +26,14 @@ package struct APIMonitoring: Sendable {
     ///   - history: the use of this server over time.
     ///   - members: reads the same from other servers.
     ///   - networks: sends and finds the frames of a check.
+    ///   - addresses: finds out whether an address for the pool is free.
     /// - Precondition: all names of metrics are different.
     package init(
         factory: any MetricsFactory, sources: [any MetricsSource], usage: Usage? = nil, history: UsageHistory? = nil,
-        members: (any MemberReading)? = nil, networks: (any NetworkPort)? = nil
+        members: (any MemberReading)? = nil, networks: (any NetworkPort)? = nil, addresses: (any AddressPort)? = nil
     ) {
         self.networks = networks
+        self.addresses = addresses
         self.factory = factory
         self.sources = sources
         self.usage = usage

@@ -77,7 +77,7 @@ enum OpenAPIExample {
         "Problem.line", "Problem.column", "Problem.firstIndex", "Problem.servers", "StopMachine.force", "CreateRule.machines",
         "Explain.memoryMiB", "Explain.virtualCPUs", "ChangeRule.removeMachines", "ChangeRule.removeTags", "ChangeMachine.removeRules",
         "ChangeMachine.force", "ChangeMachine.configuration", "ChangeMachine.configurationVersion",
-        "ChangeSettings.disallowDiskPaths", "ChangeSettings.correctTime",
+        "ChangeSettings.disallowDiskPaths", "ChangeSettings.correctTime", "ChangeSettings.address", "ChangeSettings.addressName",
         "Task.progress", "CreateMachine.group",
         "ChangeAccount.isLocked", "ChangeAccount.isPermanent", "ChangeAccount.removeGroups",
         "Done.task", "MachineCreated.task", "CreateMachine.memoryMiB", "CreateMachine.virtualCPUs", "CreateMachine.template",
@@ -150,6 +150,8 @@ enum OpenAPIExample {
         "SetCertificate.chain": "-----BEGIN CERTIFICATE-----…", "SetCertificate.privateKey": "…",
 
         "WebCertificate.names": "*.xen.example.org", "voters": "xen1",
+        "PoolSettings.address": "10.0.0.10/24", "addressName": "pool.example.org",
+        "PoolAddress.url": "https://pool.example.org:4443/",
         "DeviceLogin.address": "https://login.example.org/device",
         "completeAddress": "https://login.example.org/device?user_code=WDJB-MJHT",
         "location": "/OVS", "file": "disks/web01-disk1.img", "Volume.path": "/OVS/disks/web01-disk1.img",

@@ -182,6 +182,7 @@ enum OpenAPIProblems {
     /// By operation.
     private static let conflicts: [String: PoolRefusal] = [
         "createMachine": PoolRefusal(.machineNameTaken, .machineExists(vm: "web01")),
+        "changeSettings": PoolRefusal(.networkConflict, .ipAddressReserved(address: "10.0.0.1", ofServer: true)),
         "changeMachine": whileStarting("resize"), "deleteMachine": whileStarting("delete"), "startMachine": whileStarting("start"),
         "resetMachineStatus": whileStarting("reset-status"), "stopMachine": offAlready,
         "rebootMachine": whilePoweredOff("reboot"), "pauseMachine": whilePoweredOff("pause"),

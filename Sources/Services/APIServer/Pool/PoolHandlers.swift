@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import NetworkPorts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -63,9 +64,31 @@ struct PoolHandlers: Handlers {
             voters: wanted.voters == nil ? nil : voters, availability: try ProtectionReading.change(wanted.highAvailability))
         change.requiresSecondFactor = wanted.requireSecondFactor
         if let capacity = wanted.capacity { change.capacity = try capacity.change() }
+        change.address = wanted.address
+        change.addressName = wanted.addressName
+        if let address = wanted.address.flatMap({ PoolAddress($0) }), let fault = try await obstacle(to: address) {
+            // A refusal of the pool is more exact: it knows that the other computer is a server or a guest.
+            throw try await writes.refusal(of: .changeSettings(change), for: request) ?? APIRefusal(PoolRefusal(.networkConflict, fault))
+        }
         return try await writes.write(.changeSettings(change), for: request) { state, _ throws(APIRefusal) in
             PoolSettingsDocument(state)
         }
+    }
+
+    /// Looks at the network of this server. The server that will hold the address looks again before it takes it.
+    private func obstacle(to address: PoolAddress) async throws(APIRefusal) -> Message? {
+        let known = try await reads.look(.linearizable, seenBy: .everything) { state, context throws(APIRefusal) in
+            let inside = state.activeServers.filter { $0.knownAddresses.contains(where: address.subnet.contains) }.map(\.id)
+            return (
+                present: state.settings.address, server: state.nameOfServer(context.answeredBy)?.text ?? "",
+                isElsewhere: !inside.isEmpty && !inside.contains(context.answeredBy)
+            )
+        }.document
+        guard address != known.present, let fault = await api.monitoring.addresses?.probe(address) else { return nil }
+        if fault == .noInterface, known.isElsewhere { return nil }
+        // The pool itself answers if only the prefix length changes.
+        if case .inUse = fault, address.ip == known.present?.ip { return nil }
+        return fault.message(about: address, on: known.server)
     }
 }
 

@@ -42,6 +42,12 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voters xen1,xen4,xen7
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
+            With --address, browsers and scripts reach the pool at one IP address, also after a server has failed. Choose a free address \
+            in the subnet of the servers (see docs/how-to/pool-address.md).
+
+              ovm pool set --address 10.0.0.10/24 --address-name pool.example.org
+              ovm pool set --address none
+
             High availability starts the virtual machines of a failed server on other servers. It is on wherever its conditions are met \
             (see `ovm pool status`, and docs/how-to/high-availability.md). You can change --ha-lease and --ha-slots while machines run.
 
@@ -90,6 +96,10 @@ struct PoolSetCommand: AsyncParsableCommand {
     var disallowDiskPath: [String] = []
     @Option(help: "Require a second factor for each login with a password. Accounts without one set it up at their next login.")
     var requireSecondFactor: AutostartArguments.Switch?
+    @Option(help: ArgumentHelp("The pool's own IP address, which the master holds. `none` removes it.", valueName: "address/prefix"))
+    var address: String?
+    @Option(help: ArgumentHelp("A DNS name of the pool's address, for its certificate. `none` removes it.", valueName: "name"))
+    var addressName: String?
     @OptionGroup var availability: AvailabilityArguments
     @OptionGroup var capacity: CapacityOptions
     // The former names of the two options above still work.
@@ -110,7 +120,7 @@ struct PoolSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard availability.request == nil else { return }
-        if capacity.change != nil || requireSecondFactor != nil { return }
+        if capacity.change != nil || requireSecondFactor != nil || address != nil || addressName != nil { return }
         let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
@@ -126,6 +136,8 @@ struct PoolSetCommand: AsyncParsableCommand {
         change.highAvailability = availability.request
         change.capacity = capacity.change
         change.requireSecondFactor = requireSecondFactor.map { $0 == .on }
+        change.address = address == "none" ? "" : address
+        change.addressName = addressName == "none" ? "" : addressName
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let settings = try await client.changeSettings(change, expected: ifMatch)

@@ -1,0 +1,13 @@
+// The messages of the pool's address.
+extension Message {
+    package static let alertPoolAddress = Message(code: "alert-pool-address")
+    package static let poolAddressChanged = Message(code: "pool-address-changed")
+    package static let poolAddressFailed = Message(code: "pool-address-failed")
+    package static let poolAddressInUse = Message(code: "pool-address-in-use")
+    package static let poolAddressInvalid = Message(code: "pool-address-invalid")
+    package static let poolAddressNameInvalid = Message(code: "pool-address-name-invalid")
+    package static let poolAddressNeeded = Message(code: "pool-address-needed")
+    package static let poolAddressOfMachine = Message(code: "pool-address-of-machine")
+    package static let poolAddressOutsideSubnets = Message(code: "pool-address-outside-subnets")
+    package static let serverHasPoolAddress = Message(code: "server-has-pool-address")
+}

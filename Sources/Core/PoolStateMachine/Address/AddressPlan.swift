@@ -1,0 +1,70 @@
+package import PoolModel
+
+/// The place at which the pool answers, and the server that must answer there.
+package struct AddressPlan: Hashable, Sendable {
+    package let address: PoolAddress
+    package let name: String?
+    /// The query port of the oldest server. All servers use it at the address, so that a move changes no URL.
+    package let port: Int
+    /// Nil without a master.
+    package let server: ServerID?
+    /// The last report, which may be that of a former holder.
+    package let report: AddressReport?
+
+    /// Nil if the pool has no address.
+    package init?(_ state: PoolState, master: ServerID?) {
+        guard let address = state.settings.address else { return nil }
+        let servers = state.activeServers
+        self.address = address
+        name = state.settings.addressName
+        port = Int(servers.first?.apiAddress.split(separator: ":").last.flatMap { UInt16($0) } ?? 4_443)
+        report = state.addressReport
+        // The master holds the address, unless it is in another network. A witness often is.
+        func rank(_ server: Server) -> (Int, Int, ServerID) {
+            (Self.distance(of: server, from: address.subnet), server.id == master ? 0 : 1, server.id)
+        }
+        let present = servers.filter { $0.id == master || $0.isSessionOpen && $0.isReachable }
+        server = master == nil ? nil : present.min { rank($0) < rank($1) }?.id
+    }
+
+    /// 0 for a server that is probably in the subnet. The pool knows neither the address behind a host name, nor further cards.
+    private static func distance(of server: Server, from subnet: Subnet) -> Int {
+        let known = server.knownAddresses
+        if known.contains(where: subnet.contains) { return 0 }
+        if server.isWitness { return 2 }
+        return known.isEmpty ? 0 : 1
+    }
+
+    /// The names for the certificate.
+    package var names: [String] { [address.ip.description, name].compactMap(\.self) }
+}
+
+extension PoolState {
+    /// Ignores a report about a former address.
+    mutating func takeAddressReport(_ report: AddressReport) throws(Refused) -> CommandResult {
+        guard report.address == settings.address else { return .none }
+        if let certificate = report.certificate {
+            let hasValidSizes = [certificate.chain, certificate.privateKey].allSatisfy { WebCertificate.bytes.contains($0.count) }
+            guard hasValidSizes, certificate.names.count <= 2 else { throw Refused(.invalidValue, .certificateSizeInvalid) }
+        }
+        addressReport = report
+        addressReport?.fault = report.fault?.bounded
+        return .none
+    }
+
+    var addressFinding: AlertFinding? {
+        guard let report = addressReport, let fault = report.fault else { return nil }
+        return AlertFinding("address", .warning, .alertPoolAddress(address: report.address.ip, cause: fault), hold: .seconds(10))
+    }
+}
+
+extension PoolView {
+    /// The URL of the pool's address, and the server that holds it. Nil if the pool has no address.
+    package var addressStatus: (url: String, holder: ServerID?)? {
+        guard let plan = AddressPlan(state, master: nil) else { return nil }
+        let ip = plan.address.ip
+        let host = plan.name ?? (ip.version == .v4 ? "\(ip)" : "[\(ip)]")
+        let holder = state.activeServers.first { $0.id == plan.report?.server && $0.isReachable }
+        return ("https://\(host):\(plan.port)/", plan.report?.isHeld == true ? holder?.id : nil)
+    }
+}

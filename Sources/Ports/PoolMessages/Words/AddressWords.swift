@@ -1,0 +1,33 @@
+import PoolModel
+
+/// The words of the pool's address.
+enum AddressWords {
+    static let all: [Message: String] = [
+        .alertPoolAddress: "People may not reach the pool at its address {address}. {cause}",
+        .poolAddressChanged: """
+        {address?The pool has the address {address} now{name?, with the name {name}}|The pool no longer has an address of its own}.
+        """,
+        .poolAddressFailed: "Server {server} cannot hold the address. {cause}",
+        .poolAddressInUse: """
+        A computer with the MAC address {mac} already uses {address}. => Take the address from that computer, or give the pool \
+        another one[: `ovm pool set --address ADDRESS/PREFIX`].
+        """,
+        .poolAddressInvalid: """
+        The pool's address must be an IP address with the prefix length of its subnet. => Write it like 10.0.0.10/24.
+        """,
+        .poolAddressNameInvalid: "The name of the pool's address is no DNS name. => Write it like pool.example.org.",
+        .poolAddressNeeded: """
+        The pool has no address, so it cannot have a name for one. => Give both[: \
+        `ovm pool set --address ADDRESS/PREFIX --address-name NAME`].
+        """,
+        .poolAddressOfMachine: """
+        A virtual machine has the address {address}. => Choose another address, or change that of the machine[. \
+        `ovm vm ls --address {address}` finds it].
+        """,
+        .poolAddressOutsideSubnets: """
+        Server {server} has no interface in the subnet {subnet}. => Give the pool an address in a subnet of all servers, with \
+        the same prefix length[: `ovm pool set --address ADDRESS/PREFIX`].
+        """,
+        .serverHasPoolAddress: "{address} is the address of the pool, so the server cannot have it. => Give the server another address.",
+    ]
+}
