@@ -22,7 +22,7 @@ demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end a
 	  else echo "The first build takes about 10 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi
 	@Deploy/install-packages.sh demo
 	@$(MAKE) --no-print-directory pages-if-possible program
-	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut --backup $(if $(ONCE),--once)
+	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut $(if $(ONCE),--once)
 
 test: ## Run the lint, all Swift tests and all browser tests (SUITES='lint RaftCoreTests': only some)
 	@Deploy/install-packages.sh python

@@ -10,7 +10,7 @@ struct SharedPool: SuiteTrait, TestScoping {
     func provideScope(for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void) async throws {
         let scene = try ProgramScene()
         let folder = "\(scene.folder)/d"
-        let made = try scene.run("pool", "demo", "--dir", folder, "--servers", "\(servers)", "--detach")
+        let made = try scene.run("pool", "demo", "--small", "--dir", folder, "--servers", "\(servers)", "--detach")
         try #require(made.status == 0, "\(made.output)\(made.errors)")
         do {
             try await Self.$file.withValue("\(folder)/pool.json") { try await function() }

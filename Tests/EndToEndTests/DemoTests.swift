@@ -24,7 +24,7 @@ struct DemoTests {
 
     @Test("the demonstration succeeds: create, join, start, kill the master, return, cut the power")
     func tellsStory() throws {
-        let outcome = try scene.run("pool", "demo", "--dir", folder, "--once", "--power-cut")
+        let outcome = try scene.run("pool", "demo", "--small", "--dir", folder, "--once", "--power-cut")
 
         #expect(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
         #expect(outcome.output.contains("failover: "))
@@ -40,7 +40,8 @@ struct DemoTests {
         let option = geteuid() == 0 ? "--bounding-set=-all" : "--no-new-privs"
 
         let demo = try scene.start(
-            option, try ProgramScene.executable, "pool", "demo", "--dir", folder, "--once", "--servers", "1", program: "/usr/bin/setpriv")
+            option, try ProgramScene.executable, "pool", "demo", "--small", "--dir", folder, "--once", "--servers", "1",
+            program: "/usr/bin/setpriv")
         demo.waitUntilExit()
 
         #expect(demo.terminationStatus == 0)
@@ -48,7 +49,7 @@ struct DemoTests {
 
     @Test("a pool that is left running has a pool.json, answers, and is stopped with --stop")
     func detaches() throws {
-        let outcome = try scene.run("pool", "demo", "--dir", folder, "--detach")
+        let outcome = try scene.run("pool", "demo", "--small", "--dir", folder, "--detach")
         try #require(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
         let running = try processes()
         let file = try PoolFile(path: "\(folder)/pool.json")
@@ -56,7 +57,7 @@ struct DemoTests {
         let ephemeral = try #require(range.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) })
 
         let machines = try scene.run("vm", "ls", "-o", "name", "--pool", "\(folder)/pool.json")
-        let again = try scene.run("pool", "demo", "--dir", folder, "--once")
+        let again = try scene.run("pool", "demo", "--small", "--dir", folder, "--once")
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
         let late = try scene.run("vm", "ls", "--pool", "\(folder)/pool.json")
 
@@ -76,7 +77,7 @@ struct DemoTests {
 
     @Test("a pool that cannot lose its master says so, and the demonstration still succeeds", arguments: [1, 2])
     func small(_ servers: Int) throws {
-        let outcome = try scene.run("pool", "demo", "--dir", folder, "--once", "--servers", "\(servers)")
+        let outcome = try scene.run("pool", "demo", "--small", "--dir", folder, "--once", "--servers", "\(servers)")
 
         #expect(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
         #expect(outcome.output.contains("a pool needs at least 3 servers"))
@@ -86,7 +87,7 @@ struct DemoTests {
 
     @Test("a wrong number of servers is refused", arguments: ["0", "10", "-1", "three"])
     func outOfRange(_ servers: String) throws {
-        let outcome = try scene.run("pool", "demo", "--dir", folder, "--once", "--servers=\(servers)")
+        let outcome = try scene.run("pool", "demo", "--small", "--dir", folder, "--once", "--servers=\(servers)")
 
         #expect(outcome.status == 1 && outcome.isOneSentenceOfEach || outcome.status == 2, "\(outcome.errors)")
         #expect(!outcome.errors.isEmpty && !FileManager.default.fileExists(atPath: folder))
@@ -98,7 +99,7 @@ struct DemoTests {
         try "dear".write(toFile: "\(folder)/letter", atomically: true, encoding: .utf8)
         let before = try BootstrapTests.stateSnapshot(folder)
 
-        let made = try scene.run("pool", "demo", "--dir", folder, "--once")
+        let made = try scene.run("pool", "demo", "--small", "--dir", folder, "--once")
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
 
         #expect(made.isOneSentenceOfEach && made.errors.contains("does not belong to an earlier demo"), "\(made.errors)")
@@ -108,7 +109,7 @@ struct DemoTests {
 
     @Test("Ctrl-C stops a running pool with all its processes")
     func interrupts() throws {
-        let launched = try scene.launch(["pool", "demo", "--dir", folder, "--servers", "1"])
+        let launched = try scene.launch(["pool", "demo", "--small", "--dir", folder, "--servers", "1"])
         try scene.eventually("the pool to stay up") {
             try String(contentsOfFile: launched.output, encoding: .utf8).contains("Press Ctrl-C to stop.")
         }
@@ -123,7 +124,7 @@ struct DemoTests {
 
     @Test("Ctrl-C during the demonstration stops all processes, with exit status 1")
     func interruptsStory() throws {
-        let launched = try scene.launch(["pool", "demo", "--dir", folder, "--once"])
+        let launched = try scene.launch(["pool", "demo", "--small", "--dir", folder, "--once"])
         try scene.eventually("the story to begin") {
             try String(contentsOfFile: launched.output, encoding: .utf8).contains("joined as number 2")
         }
@@ -137,7 +138,7 @@ struct DemoTests {
 
     @Test("each server of a pool shows its metrics to a client with a token")
     func metrics() async throws {
-        let launched = try scene.launch(["pool", "demo", "--dir", folder, "--servers", "2"])
+        let launched = try scene.launch(["pool", "demo", "--small", "--dir", folder, "--servers", "2"])
         try scene.eventually("the pool to stay up") {
             try String(contentsOfFile: launched.output, encoding: .utf8).contains("Press Ctrl-C to stop.")
         }

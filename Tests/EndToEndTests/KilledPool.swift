@@ -15,7 +15,7 @@ final class KilledPool {
         scene = try ProgramScene()
         folder = "\(scene.folder)/d"
         let made = try scene.run(
-            ["pool", "demo", "--dir", folder, "--servers", "\(servers)", "--detach"] + (hasHolders ? [] : ["--without-holders"]))
+            ["pool", "demo", "--small", "--dir", folder, "--servers", "\(servers)", "--detach"] + (hasHolders ? [] : ["--without-holders"]))
         try #require(made.status == 0, "\(made.output)\(made.errors)")
         file = try PoolFile(path: "\(folder)/pool.json")
         for server in file.servers {

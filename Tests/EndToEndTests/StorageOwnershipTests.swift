@@ -137,7 +137,7 @@ struct StorageOwnershipTests {
             return texts.contains { $0.contains("memory = 96") }
         }
         let before = try output("vm show erp --config")
-        try #require(try scene.run("pool", "demo", "--dir", other, "--servers", "1", "--detach").status == 0)
+        try #require(try scene.run("pool", "demo", "--small", "--dir", other, "--servers", "1", "--detach").status == 0)
         defer { _ = try? scene.run("pool", "demo", "--dir", other, "--stop") }
 
         try SharedPool.$file.withValue("\(other)/pool.json") {

@@ -1,4 +1,7 @@
+import APIClient
+import APIDocuments
 import Foundation
+import NIOPosix
 import Testing
 
 @Suite("The tour in the README")
@@ -10,8 +13,24 @@ struct TourTests {
         return lines[(start + 1)...].prefix { !$0.hasPrefix("## ") }.filter { $0.hasPrefix("    ") }.map { String($0.dropFirst(4)) }
     }
 
-    @Test("each command works in the demonstration's pool, in the order of the README")
-    func works() throws {
+    private func expectLife(in folder: String) async throws {
+        let file = try APIJSON.decode(PoolFile.self, from: Data(contentsOf: URL(filePath: "\(folder)/pool.json")))
+        let client = try PoolClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+        let machines = try await client.machines().elements
+        let room = try await client.call(CapacityAPI.showRoom)
+        let template = try await client.template("linux")
+        let day = try await client.call(API.showUsage).processors.compactMap(\.self)
+        await client.shutdown()
+
+        #expect(machines.count == 30)
+        #expect(machines.count { $0.status == "Running" && $0.protection?.status == "protected" } == 28)
+        #expect(room.mayFail)
+        #expect(template.approved)
+        #expect(day.count > 280 && Set(day).count > 100)
+    }
+
+    @Test("the full demonstration has a pool in use, in which each command works, in the order of the README")
+    func works() async throws {
         let scene = try ProgramScene()
         let commands = try Self.commands()
         #expect(commands.count { $0.hasPrefix("ovm ") } > 15)
@@ -21,8 +40,9 @@ struct TourTests {
         try FileManager.default.createDirectory(atPath: "\(scene.folder)/.cache", withIntermediateDirectories: false)
         try FileManager.default.createDirectory(atPath: build, withIntermediateDirectories: true)
         try FileManager.default.createSymbolicLink(atPath: "\(build)/ovm", withDestinationPath: try ProgramScene.executable)
-        let started = try scene.run("pool", "demo", "--dir", demonstration, "--detach")
+        let started = try scene.run("pool", "demo", "--dir", demonstration, "--detach", "--without-backups")
         try #require(started.status == 0, "\(started.errors)")
+        await #expect(throws: Never.self) { try await expectLife(in: demonstration) }
 
         let shell = Process()
         shell.executableURL = URL(filePath: "/bin/bash")

@@ -65,6 +65,18 @@ struct UsageTests {
         #expect(Set(zip(work, work.dropFirst()).map { $1 &- $0 }).count > 100)
     }
 
+    @Test("with a varied load, a guest uses its own share of its CPUs")
+    func variesLoad() throws {
+        let settings = try SimulatedHostSettings(bytes: Array(#"{"variesLoad": true}"#.utf8), path: "simulated.json")
+        var scene = Scene(capacity: settings.capacity)
+        _ = try scene.runningDomain(7)
+        _ = scene.elapse(8_000)
+
+        let used = try #require(scene.model.usage(at: scene.now).first).processorTime
+
+        #expect(used > .zero && used < .seconds(16) && used != .seconds(2))
+    }
+
     @Test("the usage restarts at zero after a power failure, even if the domain numbers repeat")
     func forgets() throws {
         var scene = Scene()

@@ -33,6 +33,7 @@ package struct DataDirectory: Hashable, Sendable {
     /// The folder of the run counter. It is beside the data directory, so that it outlives it. The agent's sandbox allows writes only in
     /// named folders, so this is a folder.
     package var runsFolder: String { "\(path).runs" }
+    package var usageFolder: String { "\(path)/usage" }
     package var certificateFolder: String { "\(path)/certificates" }
     package var operatorFolder: String { "\(path)/operator" }
     package var authorityCertificate: String { "\(certificateFolder)/authority.pem" }

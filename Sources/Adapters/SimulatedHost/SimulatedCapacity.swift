@@ -12,6 +12,8 @@ package struct SimulatedCapacity: Hashable, Sendable {
     package var storageRoots: [StorageRoot]
     package var domainTypes: [DomainType]
     package var processor: ProcessorFacts
+    /// Whether the CPU use differs between guests and over time. Otherwise each guest uses an eighth of its CPUs.
+    package var variesLoad = false
 
     /// The default is a server with two 10 Gb/s network cards and 64 GiB of memory.
     package init(

@@ -38,6 +38,7 @@ package struct SimulatedHostSettings: Hashable, Sendable {
         }
         do throws(DocumentFault) {
             capacity = try document.facts.capacity()
+            capacity.variesLoad = document.variesLoad ?? false
             durations = try document.durations?.durations() ?? SimulatedDurations()
             sharedFolder = document.sharedFolder
             guard sharedFolder?.hasPrefix("/") ?? true else { throw DocumentFault("`sharedFolder` must be an absolute path") }
@@ -74,9 +75,10 @@ private struct SettingsDocument: Codable {
     var facts: FactsDocument
     var durations: DurationsDocument?
     var sharedFolder: String?
+    var variesLoad: Bool?
 
     private enum CodingKeys: String, CodingKey {
-        case memory, reserve, processors, cards, bridges, storageRoots, domainTypes, durations, sharedFolder, processor
+        case memory, reserve, processors, cards, bridges, storageRoots, domainTypes, durations, sharedFolder, processor, variesLoad
     }
 
     init(_ settings: SimulatedHostSettings) {
@@ -86,6 +88,7 @@ private struct SettingsDocument: Codable {
             ).facts)
         durations = settings.durations == SimulatedDurations() ? nil : DurationsDocument(settings.durations)
         sharedFolder = settings.sharedFolder
+        variesLoad = settings.capacity.variesLoad ? true : nil
     }
 
     init(from decoder: any Decoder) throws {
@@ -103,6 +106,7 @@ private struct SettingsDocument: Codable {
             processor: try container.decodeIfPresent(ProcessorFactsDocument.self, forKey: .processor))
         durations = try container.decodeIfPresent(DurationsDocument.self, forKey: .durations)
         sharedFolder = try container.decodeIfPresent(String.self, forKey: .sharedFolder)
+        variesLoad = try container.decodeIfPresent(Bool.self, forKey: .variesLoad)
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -116,6 +120,7 @@ private struct SettingsDocument: Codable {
         try container.encode(facts.domainTypes, forKey: .domainTypes)
         try container.encodeIfPresent(durations, forKey: .durations)
         try container.encodeIfPresent(sharedFolder, forKey: .sharedFolder)
+        try container.encodeIfPresent(variesLoad, forKey: .variesLoad)
         try container.encodeIfPresent(facts.processor, forKey: .processor)
     }
 }

@@ -73,6 +73,8 @@ struct UsageDocument: Codable, Sendable {
     let virtualCPUs: Int
     let disks: Int
     let interfaces: Int
+    /// See ``SimulatedCapacity/variesLoad``.
+    var varies = false
 
     /// Returns the resource usage.
     ///
@@ -89,10 +91,11 @@ struct UsageDocument: Codable, Sendable {
             let activity = SimulatedActivity(seed: owner.machine.number &* 1_000 &+ perSecond)
             return activity.work(after: milliseconds) * perSecond / (1_000 * UInt64(place + 1))
         }
+        // The time of each CPU. Work grows by less than 16 in a millisecond. The calculation uses milliseconds, so it cannot overflow.
+        let busy = varies ? SimulatedActivity(seed: owner.machine.number).work(after: milliseconds) / 16 : milliseconds / 8
         return DomainUsage(
             domain: domain, ownership: owner,
-            // The domain uses one eighth of each of its CPUs. The calculation uses milliseconds, so it cannot overflow.
-            processorTime: .milliseconds(Int64(milliseconds) / 8 * Int64(virtualCPUs)), memory: UInt64(memory) * 1_048_576,
+            processorTime: .milliseconds(Int64(busy) * Int64(virtualCPUs)), memory: UInt64(memory) * 1_048_576,
             disks: (0..<disks).map { place in
                 let (reads, writes) = (count(20, place), count(12, place))
                 return DiskUsage(
@@ -109,6 +112,17 @@ struct UsageDocument: Codable, Sendable {
     private static func diskName(_ place: Int) -> String {
         func letter(_ number: Int) -> String { String(UnicodeScalar(UInt8(ascii: "a") + UInt8(number % 26))) }
         return "xvd" + (place < 26 ? "" : letter(place / 26 - 1)) + letter(place)
+    }
+}
+
+extension DomainUsage {
+    /// The usage of a guest with a varied load, one disk and one interface, after a running time. Nil if a value is outside the limits.
+    package static func simulated(for ownership: DomainOwnership, memory: Mebibytes, virtualCPUs: Int, after time: Duration) -> DomainUsage?
+    {
+        let document = UsageDocument(
+            domain: 1, ownership: OwnershipDocument(ownership), nanoseconds: time.wholeNanoseconds, memory: memory.count,
+            virtualCPUs: virtualCPUs, disks: 1, interfaces: 1, varies: true)
+        do { return try document.usage() } catch { return nil }
     }
 }
 
@@ -132,7 +146,7 @@ extension SimulatedHostModel {
                 // Use the number of CPUs from the start, because the total CPU time must never decrease.
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
                 disks: min(requirements.diskPaths.count, DomainUsage.mostDevices),
-                interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices))
+                interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad)
         }
     }
 }

@@ -165,7 +165,7 @@ def log_in_with_program(ovm, file, person):
 
 def run(ovm, root, folder):
     pool_folder = folder + "/pool"
-    story = subprocess.run([ovm, "pool", "demo", "--servers", "1", "--detach", "--dir", pool_folder], capture_output=True, text=True)
+    story = subprocess.run([ovm, "pool", "demo", "--small", "--servers", "1", "--detach", "--dir", pool_folder], capture_output=True, text=True)
     expect(story.returncode == 0, story.stdout, story.stderr)
     with open(pool_folder + "/pool.json") as file:
         pool = "https://" + json.load(file)["servers"][0]["query"]

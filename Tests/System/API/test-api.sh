@@ -18,7 +18,7 @@ python=$(dirname "$schemathesis")/python
 folder=$(mktemp -d /tmp/ovm-api-XXXXXX)
 trap '"$ovm" pool demo --dir "$folder/p" --stop >/dev/null 2>&1 || true; rm -rf "$folder"' EXIT
 
-"$ovm" pool demo --servers 1 --detach --dir "$folder/p" > "$folder/story" || { cat "$folder/story" >&2; exit 1; }
+"$ovm" pool demo --small --servers 1 --detach --dir "$folder/p" > "$folder/story" || { cat "$folder/story" >&2; exit 1; }
 field() { "$python" -c 'import json, sys; print(eval(sys.argv[2], {"pool": json.load(open(sys.argv[1]))}))' "$folder/p/pool.json" "$1"; }
 query=$(field 'pool["servers"][0]["query"]')
 # The token is in the environment, because every user of the machine can read the arguments.

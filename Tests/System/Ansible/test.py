@@ -48,7 +48,7 @@ def setUpModule():
         HOME=str(FOLDER), PATH=f"{FOLDER}/bin:{os.environ['PATH']}", OVM_POOL=f"{FOLDER}/pool/pool.json", LC_ALL="C.UTF-8",
         ANSIBLE_COLLECTIONS_PATH=str(ROOT / "Deploy/ansible"), ANSIBLE_PIPELINING="1",
         ANSIBLE_REMOTE_TMP=f"{FOLDER}/tmp", PYTHONDONTWRITEBYTECODE="1")
-    ovm(f"pool demo --servers 1 --without-holders --detach --dir {FOLDER}/pool")
+    ovm(f"pool demo --small --servers 1 --without-holders --detach --dir {FOLDER}/pool")
     ovm("group create shop")
     ovm("template approve linux")
     ovm("network create inner --private --everyone --range 10.9.0.0/24 --range fd00:9::/64")

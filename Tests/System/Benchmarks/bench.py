@@ -76,7 +76,7 @@ class Pool(System):
     def __init__(self, program, folder):
         super().__init__()
         self.program, self.folder = program, f"{folder}/pool"
-        command = [program, "pool", "demo", "--dir", self.folder, "--detach"]
+        command = [program, "pool", "demo", "--small", "--dir", self.folder, "--detach"]
         self.story = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
         pool = json.load(open(f"{self.folder}/pool.json"))
         self.token, self.servers = pool["token"], pool["servers"]

@@ -8,7 +8,7 @@ folder=$(mktemp -d /tmp/ovm-bench-XXXXXX)
 trap '"$ovm" pool demo --dir "$folder/d" --stop >/dev/null 2>&1 || true; rm -rf "$folder"' EXIT
 
 for trial in $(seq "$trials"); do
-  line=$("$ovm" pool demo --dir "$folder/d" --once | grep '^failover: ') || { echo "trial $trial: the demo failed" >&2; exit 1; }
+  line=$("$ovm" pool demo --small --dir "$folder/d" --once | grep '^failover: ') || { echo "trial $trial: the demo failed" >&2; exit 1; }
   echo "trial $trial: $line" >&2
   echo "$line" | sed -E 's/^failover: ([0-9]+) ms.*/\1/' >> "$folder/times"
 done

@@ -8,5 +8,5 @@ command -v python3 >/dev/null || { echo "python3 is missing. Run apt-get install
 folder=$(mktemp -d /tmp/ovm-bench-XXXXXX)
 trap '"$ovm" pool demo --dir "$folder/d" --stop >/dev/null 2>&1 || true; rm -rf "$folder"' EXIT
 
-"$ovm" pool demo --dir "$folder/d" --detach >/dev/null
+"$ovm" pool demo --small --dir "$folder/d" --detach >/dev/null
 python3 "$here/hostile_clients.py" "$folder/d/pool.json" "${2:-5}"

@@ -51,7 +51,7 @@ class Ovm(System):
 
     def __init__(self, program, folder):
         super().__init__()
-        self.demo = [program, "pool", "demo", "--dir", folder + "/ovm"]
+        self.demo = [program, "pool", "demo", "--small", "--dir", folder + "/ovm"]
         subprocess.run(self.demo + ["--detach"], check=True, stdout=subprocess.DEVNULL)
         pool = json.load(open(folder + "/ovm/pool.json"))
         self.headers = {"Authorization": "Bearer " + pool["token"]}

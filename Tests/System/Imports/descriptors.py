@@ -162,7 +162,7 @@ def main(program, descriptors):
         def ovm(*words):
             return subprocess.run([program, *words, "--pool", folder / "pool/pool.json"], capture_output=True, text=True)
 
-        demo = [program, "pool", "demo", "--dir", folder / "pool"]
+        demo = [program, "pool", "demo", "--small", "--dir", folder / "pool"]
         subprocess.run(demo + ["--servers", "1", "--detach"], check=True, capture_output=True)
         try:
             for descriptor in sorted(p for p in pathlib.Path(descriptors).rglob("*") if p.suffix in (".ovf", ".vmx")):

@@ -27,8 +27,9 @@ expect.set_options(timeout=20000)
 class Pool:
     """A demonstration pool. Its first server is the one that the browser uses."""
 
-    def __init__(self, ovm, folder, *options):
+    def __init__(self, ovm, folder, *options, isSmall=True):
         self.ovm, self.folder = ovm, folder
+        options += ("--small",) if isSmall else ()
         story = subprocess.run([ovm, "pool", "demo", "--dir", folder, "--detach", *options], check=True, stdout=subprocess.PIPE, text=True).stdout
         self.address = re.search(r"https://[0-9.:]+/", story)[0]
         self.name, self.password = re.search(r"name: +(\S+)\n +password: +(\S+)", story).groups()

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Takes the pictures of the README: `make pictures`."""
+import json
 import os
 import subprocess
 import tempfile
@@ -7,7 +8,7 @@ from pathlib import Path
 
 from playwright.sync_api import expect, sync_playwright
 
-from conftest import Pool, launch, log_in
+from conftest import Pool, eventually, launch, log_in
 from test_consoles import wait_for_colours
 
 PICTURES = Path(__file__).resolve().parents[3] / "Sources" / "WebUI" / "pictures"
@@ -21,16 +22,20 @@ def take(page, name):
     print(f"{PICTURES / name}: {(PICTURES / name).stat().st_size // 1024} KiB")
 
 
+def is_backed_up(pool):
+    machines = json.loads(pool.run("backup", "status", "-o", "json", isChecked=False))["machines"]
+    return all("backup" in result for machine in machines for result in machine["results"])
+
+
 def main():
     PICTURES.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
-        pool = Pool(os.environ["OVM"], f"{folder}/pool")
+        pool = Pool(os.environ["OVM"], f"{folder}/pool", isSmall=False)
         try:
             browser = launch(playwright)
             context = browser.new_context(storage_state=log_in(browser, pool), ignore_https_errors=True, viewport={"width": 1280, "height": 720})
             page = context.new_page()
-            # The charts need some measurements.
-            page.wait_for_timeout(150_000)
+            eventually(lambda: is_backed_up(pool), 300)
             page.goto(f"{pool.address}ui/")
             expect(page.locator(".connection.live")).to_be_visible()
             take(page, "pool.png")
@@ -38,8 +43,6 @@ def main():
             wait_for_colours(page)
             page.keyboard.type("anna\necho Hello from the browser\n")
             take(page, "display.png")
-            pool.run("vm", "set", "web01", "--description", "The web shop")
-            pool.run("vm", "tag", "set", "web01", "team", "shop")
             page.goto(f"{pool.address}ui/vms/web01")
             page.wait_for_timeout(3000)
             take(page, "machine.png")

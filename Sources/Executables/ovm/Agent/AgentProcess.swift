@@ -162,7 +162,7 @@ struct AgentProcess {
         } catch {
             throw AgentHalt.notListening(on: peer, setting: "peerAddress", error)
         }
-        let history = UsageHistory(folder: "\(directory.path)/usage", pool: try UniqueIdentifier.required(configuration.pool))
+        let history = UsageHistory(folder: directory.usageFolder, pool: try UniqueIdentifier.required(configuration.pool))
         let query = try NetworkAddress.required(configuration.apiAddress)
         let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
         let alerts = AlertDuty(

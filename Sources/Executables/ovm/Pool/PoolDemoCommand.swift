@@ -16,9 +16,10 @@ struct PoolDemoCommand: AsyncParsableCommand {
             127.0.0.1.
 
             The demonstration creates a pool with several servers and a repository for disks, and starts some virtual machines. To show a \
-            failover, the demo then kills and restarts the master's agent. The pool keeps running until you press Ctrl-C.
+            failover, the demo then kills and restarts the master's agent. At the end, the pool has the 30 machines of a small hospital, \
+            with a made-up day of load. A plan backs them up if restic is installed. The pool keeps running until you press Ctrl-C.
 
-              ovm pool demo --power-cut --backup
+              ovm pool demo --power-cut
               ovm pool demo --servers 5 --detach
               ovm pool demo --stop
             """)
@@ -41,8 +42,11 @@ struct PoolDemoCommand: AsyncParsableCommand {
     @Flag(help: "Also cut the power of a server, and show how its virtual machines start on the others.")
     var powerCut = false
 
-    @Flag(help: "Also add a backup target in a folder and a plan, and back up a virtual machine. This needs restic.")
-    var backup = false
+    @Flag(help: "Create only five virtual machines, from typical vm.cfg files. They have no real disks and no backups.")
+    var small = false
+
+    @Flag(help: "Add no backup target and no plan.")
+    var withoutBackups = false
 
     @Flag(help: "Run no lease holders. The pool then protects no virtual machine.")
     var withoutHolders = false
@@ -64,7 +68,8 @@ struct PoolDemoCommand: AsyncParsableCommand {
             var settings = try DemoSettings(servers: servers, folder: folder, executable: try Self.ownPath())
             settings.cutsPower = powerCut
             settings.hasHolders = !withoutHolders
-            settings.backsUp = backup
+            settings.backsUp = !small && !withoutBackups
+            settings.isSmall = small
             settings.isOnce = once
             try await untilSignalled { [settings] in try await show(settings) }
         } catch {
@@ -105,6 +110,9 @@ struct PoolDemoCommand: AsyncParsableCommand {
         }
         do {
             try await pool.tell()
+            if !small {
+                for (directory, machines) in try await pool.placements() { try await DemoPast(machines: machines).write(to: directory) }
+            }
         } catch {
             await pool.closeClients()
             await pool.endProcesses()

@@ -1,18 +1,19 @@
 import APIClient
 import APIDocuments
+import FoundationEssentials
 import OpenSSLTransport
 import PoolModel
 
-/// The part of the demonstration about backups: a target in a folder, a plan, and a machine with its first backup.
+/// The part of the demonstration about backups: a target in a folder, and a plan for all machines with its first run.
 struct DemoBackup {
-    private static let machine = "files01"
-    /// The tag by which the plan selects its machines.
-    private static let tag = (key: "backup", value: "nightly")
-
     let pool: DemoPool
 
     /// Backups need restic and FUSE, which the rest of the demonstration does not. So a failure only gets a sentence.
     func tell() async throws {
+        guard FileManager.default.fileExists(atPath: "/usr/bin/restic") else {
+            pool.say("The demo makes no backups, because restic is missing. To install it: apt install restic")
+            return
+        }
         do {
             try await addPlan()
             try await backUp()
@@ -27,24 +28,22 @@ struct DemoBackup {
         target.create = true
         _ = try await pool.ask { try await $0.call(BackupAPI.addBackupTarget, body: target) }
         pool.say("The backup target vault is the folder \(folder), and its key is \(key)")
-        let plan = AddBackupPlanRequest(name: "nightly", tags: ["\(Self.tag.key)=\(Self.tag.value)"])
+        var plan = AddBackupPlanRequest(name: "nightly", tags: [])
+        plan.all = true
         _ = try await pool.ask { try await $0.call(BackupAPI.addBackupPlan, body: plan) }
     }
 
+    /// All backups take half a minute. So a pool that stays waits only for web01, with which the tour of the README begins.
     private func backUp() async throws {
-        let name = Self.machine
-        var request = CreateMachineRequest(name: name, memoryMiB: 256, virtualCPUs: 1, disks: [NewDiskRequest(sizeMiB: 256)])
-        request.tags = ["\(Self.tag.key)=\(Self.tag.value)"]
-        let created = try await pool.ask { try await $0.createMachine(request) }
-        if let task = created.task { try await pool.awaitTask(task, of: name) }
-        let start = try await pool.ask { try await $0.startMachine(name) }
-        _ = try await pool.ask { try await $0.waitForTask(start.id) }
         _ = try await pool.ask { try await $0.call(BackupAPI.runBackupPlan, "nightly") }
-        let result = try await pool.wait(for: "the backup of \(name)") {
-            let status = try await pool.ask { try await $0.call(BackupAPI.listBackupStatus, query: ["vm": name]) }
-            return status.elements.first?.results.first { $0.backup != nil || $0.fault != nil }
+        let isOnce = pool.settings.isOnce
+        let results = try await pool.wait(for: "the backups", timeout: .seconds(300), pause: .milliseconds(250)) {
+            let status = try await pool.ask { try await $0.call(BackupAPI.listBackupStatus, query: ["vm": isOnce ? nil : "web01"]) }
+            let results = status.elements.flatMap(\.results)
+            return !results.isEmpty && results.allSatisfy { $0.backup != nil || $0.fault != nil } ? results : nil
         }
-        if let fault = result.fault { throw DemoError(fault.cause) }
-        pool.say("The plan nightly has backed up \(name), which has the tag \(Self.tag.key)=\(Self.tag.value)")
+        if let fault = results.compactMap(\.fault).first { throw DemoError(fault.cause) }
+        pool.say(
+            "The plan nightly has backed up " + (isOnce ? "all virtual machines" : "web01. The other machines follow in the background"))
     }
 }

@@ -1,4 +1,4 @@
-/// The virtual machines of the demonstration. Their vm.cfg files are of the kinds that are common in practice.
+/// The virtual machines of the small demonstration. Their vm.cfg files are of common kinds, and their disks do not exist.
 package enum DemoMachines {
     /// The configuration of a virtual machine, and its name in the pool, because the name in the vm.cfg can be a number.
     package struct Machine: Sendable {

@@ -42,6 +42,9 @@ extension DemoPool {
             let isRunning = try await self.ask { try await $0.machines() }.elements.allSatisfy { $0.status == "Running" }
             return isActive && isRunning ? true : nil
         }
+        // The work that follows can delay a slow computer for longer than a short lease.
+        change.highAvailability = ChangeAvailabilityRequest(leaseSeconds: LeaseProfile.normal.milliseconds / 1_000)
+        _ = try await wait(for: "the normal lease") { try await self.ask { try await $0.changeSettings(change, expected: nil) } }
         say("\(name) has power again, and is active")
     }
 }

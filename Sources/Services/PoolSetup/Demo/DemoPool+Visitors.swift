@@ -32,6 +32,7 @@ extension DemoPool {
         _ = try await wait(for: "the template \"\(template)\"") {
             try await self.ask { try await $0.template(template) }.status == "ready" ? true : nil
         }
+        if !settings.isSmall { _ = try await ask { try await $0.approveTemplate(template, true) } }
         _ = try await ask { try await $0.deleteMachine(source, withDisks: true) }
         say("The template \(template) is ready for new virtual machines")
     }
@@ -58,6 +59,7 @@ extension DemoPool {
         say("Or open the web UI: https://\(server.query)/")
         say("  name:     \(visitor.name)")
         say("  password: \(visitor.password)")
+        if !settings.isSmall { say("To see the pool as a plain user, log in as \(DemoHospital.user) with the same password.") }
         say("The browser warns you, because the pool has its own certificate authority. Continue anyway.")
     }
 }

@@ -1,13 +1,13 @@
 package import AgentPorts
 import APIClient
-import APIDocuments
+package import APIDocuments
 import FoundationEssentials
 import Glibc
 package import NIOCore
 import OpenSSLTransport
 import PoolModel
 import RaftCore
-import ServerEnvironment
+package import ServerEnvironment
 
 /// A pool of real agent processes on this machine, and its demonstration.
 package final class DemoPool {
@@ -32,7 +32,6 @@ package final class DemoPool {
         self.say = say
     }
 
-    static let timeout = Duration.seconds(30)
     static let markerName = "ovm-demo"
 
     // MARK: Processes
@@ -76,6 +75,12 @@ package final class DemoPool {
 
     // MARK: Asking the pool
 
+    /// The running virtual machines of each server.
+    package func placements() async throws -> [(directory: DataDirectory, machines: [MachineDocument])] {
+        let machines = try await ask { try await $0.machines() }.elements
+        return servers.map { server in (server.directory, machines.filter { $0.server == server.name }) }
+    }
+
     func ask<Value>(_ single: FailoverClient? = nil, _ work: (PoolClient) async throws -> Value) async throws -> Value {
         guard let client = single ?? client else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         do {
@@ -86,8 +91,10 @@ package final class DemoPool {
     }
 
     /// Repeats `look` until it returns a value. Errors are expected in the meantime; the last one is reported after the timeout.
-    func wait<Value>(for what: String, _ look: () async throws -> Value?) async throws -> Value {
-        let deadline = ContinuousClock.now + Self.timeout
+    func wait<Value>(
+        for what: String, timeout: Duration = .seconds(30), pause: Duration = .milliseconds(20), _ look: () async throws -> Value?
+    ) async throws -> Value {
+        let deadline = ContinuousClock.now + timeout
         var last = ""
         while ContinuousClock.now < deadline {
             do {
@@ -95,7 +102,7 @@ package final class DemoPool {
             } catch let error as DemoError {
                 last = error.message
             }
-            try await Task.sleep(for: .milliseconds(20))
+            try await Task.sleep(for: pause)
         }
         let detail = last.isEmpty ? "" : " The demo's last request to the pool failed with this error:\n  \(last)"
         throw DemoError("The demo timed out waiting for \(what). Look at the agents' logs in \(settings.folder).\(detail)")

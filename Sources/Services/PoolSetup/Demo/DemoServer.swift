@@ -31,12 +31,13 @@ struct DemoServer: Sendable {
             directory: directory, name: name, peerAddress: peer.description, apiAddress: query.description, hypervisor: .simulated)
     }
 
-    mutating func startHost(_ executable: String) throws(EnvironmentError) {
+    mutating func startHost(_ executable: String, variesLoad: Bool) throws(EnvironmentError) {
         if !FileManager.default.fileExists(atPath: directory.simulatedFile) {
             // The hosts have a common shared storage, as in a real pool: a virtual machine that is suspended on one host can be resumed on
             // another.
             let shared = URL(filePath: directory.path).deletingLastPathComponent().appending(path: "shared").path
-            try directory.write(Array("{ \"sharedFolder\": \(Self.quoted(shared)) }\n".utf8), to: directory.simulatedFile)
+            let settings = "{ \"sharedFolder\": \(Self.quoted(shared)), \"variesLoad\": \(variesLoad) }\n"
+            try directory.write(Array(settings.utf8), to: directory.simulatedFile)
         }
         host = try ChildProcess.start(
             executable: executable, arguments: ["simulated-host", "--services", "--data", directory.path],

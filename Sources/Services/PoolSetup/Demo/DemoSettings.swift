@@ -11,8 +11,10 @@ package struct DemoSettings: Sendable {
     package var hasHolders = true
     /// Whether the demonstration cuts the power of a server. That needs three servers with holders.
     package var cutsPower = false
-    /// Whether the demonstration adds a backup target and a plan, and makes a backup.
+    /// Whether the demonstration adds a backup target and a plan, and makes backups.
     package var backsUp = false
+    /// Whether the pool has only ``DemoMachines``, with a constant load.
+    package var isSmall = false
 
     package static let serverCounts = 1...9
 

@@ -17,7 +17,11 @@ extension DemoPool {
         try await createNetworks()
         try await createTemplate()
         try await createVisitor()
-        try await startMachines()
+        if settings.isSmall {
+            try await start(DemoMachines.all.map { CreateMachineRequest(configuration: $0.configuration, name: $0.name) })
+        } else {
+            try await start(DemoHospital(pool: self).begin())
+        }
         if servers.count >= 3 {
             let killed = try await killMaster()
             try await bringBack(killed)
@@ -25,8 +29,9 @@ extension DemoPool {
         } else {
             say("The demo skips the failover, because a pool needs at least 3 servers to survive the loss of its master.")
         }
-        if settings.backsUp { try await DemoBackup(pool: self).tell() }
         try await showPool()
+        if !settings.isSmall { try await DemoHospital(pool: self).complete() }
+        if settings.backsUp { try await DemoBackup(pool: self).tell() }
     }
 
     private func foundPool() async throws {
@@ -39,7 +44,7 @@ extension DemoPool {
     }
 
     func startProcesses(_ number: Int) async throws {
-        try servers[number].startHost(settings.executable)
+        try servers[number].startHost(settings.executable, variesLoad: !settings.isSmall)
         let socket = servers[number].directory.simulatedSocket
         _ = try await wait(for: "the simulated host of \(servers[number].name)") {
             FileManager.default.fileExists(atPath: socket) ? true : nil
@@ -105,11 +110,12 @@ extension DemoPool {
 
     // MARK: Virtual machines
 
-    private func startMachines() async throws {
-        for machine in DemoMachines.all {
-            let request = CreateMachineRequest(configuration: machine.configuration, name: machine.name)
+    private func start(_ requests: [CreateMachineRequest]) async throws {
+        for request in requests {
             let created = try await ask { try await $0.createMachine(request) }
-            let needs = created.machine.requirements
+            let machine = created.machine
+            if let task = created.task { try await awaitTask(task, of: machine.name) }
+            let needs = machine.requirements
             let explanation = try await ask { try await $0.explain(machine.name) }
             let begun = try await ask { try await $0.startMachine(machine.name) }
             let task = try await wait(for: "\(machine.name) to start") {
