@@ -56,9 +56,10 @@ pictures: test-tools program ## Take the pictures of the README again, and those
 deps: ## Install missing Debian packages (as root), or print their names
 	@Deploy/install-packages.sh
 
-pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it for the next build
+pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it with the manual for the next build
 	@Deploy/install-packages.sh pages
 	@Sources/WebUI/fetch-parts.sh
+	@Sources/WebUI/make-manual.py
 	@Sources/WebUI/pack.py
 
 build: deps pages-if-possible program ## Build .build/debug/ovm (DEBUG_INFO=dwarf: for a debugger)

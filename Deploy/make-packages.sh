@@ -16,6 +16,7 @@ maintainer=${MAINTAINER:-"ovm maintainers <ovm@example.org>"}
 version="$("$program" --version)+${BUILD:-$(git rev-list --count HEAD 2>/dev/null || echo 0)}+deb$release"
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 
+grep -qaF manual/index.html "$program" || { echo "$program has no web UI and no manual. Run: make package" >&2; exit 1; }
 strip --remove-section=.comment -o "$work/program" "$program"
 # Swift would let the program search its own folder for libraries.
 chrpath --delete "$work/program"

@@ -13,7 +13,7 @@ from pathlib import Path
 PAGES = Path(__file__).resolve().parent
 PACKED = PAGES / "packed"
 # The browser asks for these files. Each gets everything that it imports, because 30 requests would delay the first picture.
-ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css"]
+ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css", "base/theme.js", "style/manual.css"]
 # Only the screens that need these large libraries load them.
 LATE = ["parts/novnc.js", "parts/qrcode.js", "parts/uplot.js", "parts/xterm.js"]
 OTHERS = ["index.html", "icon.svg", "parts/uplot.css", "parts/xterm.css"]
@@ -37,6 +37,7 @@ def main():
     if not (PAGES / "parts" / "esbuild").exists():
         sys.exit("The libraries of the web UI are missing. Fetch them with Sources/WebUI/fetch-parts.sh.")
     files = {name: join(name) for name in ENTRIES} | {name: (PAGES / name).read_bytes() for name in LATE + OTHERS}
+    files |= {str(page.relative_to(PAGES)): page.read_bytes() for page in sorted(PAGES.glob("manual/**/*.html"))}
     whole = digest(b"".join(f"{name} {digest(data)}\n".encode() for name, data in files.items()) + Path(__file__).read_bytes())
     header = f'#define OVM_PAGES_DIGEST "{whole}"\n'
     known = PACKED / "digest.h"

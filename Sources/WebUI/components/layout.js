@@ -5,6 +5,7 @@ import { go, readRoute } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, duration } from "../base/words.js";
 import { Icon, LOGO } from "./icon.js";
+import { ManualLink } from "./manual.js";
 import { Menu } from "./dialog.js";
 import { TimeBar } from "./time-bar.js";
 import { Work } from "./work.js";
@@ -136,6 +137,7 @@ export function Layout({ children, openPalette, onLogOut }) {
         <kbd>Ctrl K</kbd>
       </button>
       <${Work} />
+      <${ManualLink} />
       <${Menu}
         label=${`Account ${session.account.name}`}
         icon="account"
