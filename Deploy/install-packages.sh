@@ -47,7 +47,7 @@ case $purpose in
   benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup fuse3 e2fsprogs) ;;
   peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
   # For Tests/System/Chaos, which gives each server a network namespace.
-  chaos) packages=(python3 iproute2 nftables util-linux) ;;
+  chaos) packages=(python3 python3-aiosmtpd iproute2 nftables util-linux) ;;
   # For the scripts that run the tests, and for programs that they take from PyPI.
   python) packages=(python3 python3-venv) ;;
   # For Tests/System/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools

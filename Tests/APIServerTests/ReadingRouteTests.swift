@@ -79,17 +79,6 @@ struct ReadingRouteTests {
         #expect(pool.free == ResourcesDocument(memoryMiB: 11_264, virtualCPUs: 30, networkKbps: 1_980_000))
     }
 
-    @Test("without a master, the pool first shows that nothing can be changed, and what to do")
-    func masterlessPool() async throws {
-        let scene = try await Scene()
-        await scene.gateway.loseMaster()
-
-        let pool = try await scene.send("GET", "/v1/pool?consistency=stale").document(PoolDocument.self)
-
-        #expect(pool.blockedReasons?.count == 1)
-        #expect(pool.blockedReasons?.first?.hasPrefix("The pool has no Server Pool Master, so nothing can be changed.") == true)
-    }
-
     @Test("a server whose agent waits for an operator shows the necessary command, and so does the pool")
     func blockedServer() async throws {
         let scene = try await Scene()
@@ -97,10 +86,10 @@ struct ReadingRouteTests {
         await scene.gateway.apply(
             .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: .foreign(blockedReason)), .server(ServerID(2)))
 
-        let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
+        let alerts = try await scene.troubles()
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(pool.blockedReasons == [blockedReason])
+        #expect(alerts.map { $0.whole.hasSuffix(blockedReason) } == [true])
         #expect(beta.status == "blocked" && !beta.isReachable)
         #expect(beta.blockedReason == blockedReason)
     }

@@ -1,4 +1,4 @@
-"""receivers.py FOLDER: mail servers (aiosmtpd) and a webhook on free ports of the loopback address.
+"""receivers.py FOLDER [ADDRESS]: mail servers (aiosmtpd) and a webhook on free ports, by default of the loopback address.
 
 The first line of the output has the ports. Each message is a line of FOLDER/received before its sender gets an answer. The program ends
 with its standard input.
@@ -16,10 +16,12 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 
 from aiosmtpd.smtp import SMTP, AuthResult
 
 folder = sys.argv[1]
+address = sys.argv[2] if len(sys.argv) > 2 else "127.0.0.1"
 PASSWORD = 'se"c\\ret pa:ss'
 logging.disable(logging.CRITICAL)
 
@@ -35,7 +37,7 @@ def record(**message):
             continue
         arguments += line if line.startswith("/usr/bin/curl") else ""
     with open(f"{folder}/received", "a") as file:
-        print(json.dumps({**message, "arguments": arguments}), file=file)
+        print(json.dumps({**message, "arguments": arguments, "at": time.monotonic()}), file=file)
 
 
 class Mailbox:
@@ -85,12 +87,12 @@ async def main():
         ("starttls", None, {"authenticator": check, "tls_context": tls}),
         ("smtps", tls, {"authenticator": check, "auth_require_tls": False}),
     ]:
-        server = await loop.create_server(lambda options=options: SMTP(Mailbox(), hostname="mail", **options), "127.0.0.1", 0, ssl=outer)
+        server = await loop.create_server(lambda options=options: SMTP(Mailbox(), hostname="mail", **options), address, 0, ssl=outer)
         ports[name] = server.sockets[0].getsockname()[1]
-    web = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
+    web = http.server.ThreadingHTTPServer((address, 0), Webhook)
     threading.Thread(target=web.serve_forever, daemon=True).start()
-    silent, closed = socket.create_server(("127.0.0.1", 0)), socket.socket()
-    closed.bind(("127.0.0.1", 0))
+    silent, closed = socket.create_server((address, 0)), socket.socket()
+    closed.bind((address, 0))
     ports.update(http=web.server_port, silent=silent.getsockname()[1], closed=closed.getsockname()[1])
     print(json.dumps(ports), flush=True)
     await loop.run_in_executor(None, sys.stdin.read)

@@ -37,7 +37,9 @@ struct DeclareDeadTests {
         let lost = try Self.domains(on: "charlie", in: pool)
         try pool.start("charlie")
         try pool.scene.eventually("charlie to destroy what it lost") { try Self.domains(on: "charlie", in: pool).isEmpty }
-        try pool.scene.eventually("charlie to report why it waits") { try ovm("pool", "status").output.contains("Reboot charlie to") }
+        try pool.scene.eventually("charlie to report why it waits") {
+            try ovm("server", "show", "charlie").output.contains("Reboot charlie to")
+        }
 
         #expect(alive.status == 1 && alive.errors.contains("shut the server down"), "\(alive)")
         #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("Server charlie has been silent since"), "\(unconfirmed)")

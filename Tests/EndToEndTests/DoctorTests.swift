@@ -57,7 +57,7 @@ struct DoctorTests {
         #expect(try content(of: "\(scene.folder)/b.tar.gz").contains("peerAddress"))
     }
 
-    @Test("a fault that only the agent has appears in the pool's status, and doctor reports it")
+    @Test("a fault that only the agent has appears in the status of its server, and doctor reports it")
     func showsFaultOfAgent() throws {
         try startAgent(variables: ["TMPDIR": "\(scene.folder)/missing"])
 
@@ -65,7 +65,7 @@ struct DoctorTests {
         let result = try doctor()
 
         #expect(result.status == 1 && result.codes == ["import-fails"] && result.passed.contains("import-sandbox"))
-        for outcome in [try ovm("pool", "status"), try ovm("server", "show", "alpha")] { #expect(outcome.output.contains("bubblewrap")) }
+        #expect(try ovm("server", "show", "alpha").output.contains("bubblewrap"))
     }
 
     @Test("a healthy server passes, and its archive has the pool's state but none of its secrets")

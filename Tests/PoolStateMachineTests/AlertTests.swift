@@ -6,6 +6,7 @@ import Testing
 private struct WatchedPool {
     var storage: StorageScene
     var watch = AlertWatch()
+    var takesAdvice = false
     var lackOfRoom: Message?
     var certificateEnd = PoolTime(milliseconds: 1 << 50)
 
@@ -38,6 +39,45 @@ private struct WatchedPool {
         #expect(outcome == .done(.none))
     }
 
+    /// Starts a machine with a disk in the repository.
+    mutating func runWithDisk(_ name: String) throws -> VirtualMachineID {
+        let volume = try storage.makeVolume(name)
+        let definition = try StorageScene.machine(name, disks: [MachineDisk(scene.state.path(of: volume))])
+        scene.apply(.createMachine(definition))
+        let id = try #require(scene.state.machine(named: definition.name)).id
+        try scene.start(id)
+        scene.observe(id, .running)
+        return id
+    }
+
+    mutating func fail(_ checks: FailedChecks, on server: Server) throws {
+        var facts = try #require(server.facts)
+        facts.failedChecks = checks
+        scene.apply(.serverFacts(server: server.id, session: server.session, facts), by: .server(server.id))
+    }
+
+    /// The number of alerts that wait for the mail. They count as sent afterwards.
+    mutating func mail() -> Int {
+        let count = scene.state.alerts.unsent(by: .mail).count
+        let report = AlertCommand.delivered(.mail, through: messages, failure: nil)
+        scene.apply(.alerts(report), by: .server(PoolScene.one))
+        return count
+    }
+
+    mutating func handle(_ handling: AlertHandling) throws {
+        let id = try #require(scene.state.alerts.open.first).id
+        let outcome = scene.apply(.alerts(.handle(id, handling)))
+        #expect(outcome == .done(.none))
+    }
+
+    /// Reports that all servers have their storage and their holders.
+    mutating func repair() {
+        use(percent: 0)
+        for server in scene.state.activeServers.map(\.id) {
+            report(.holder(HolderReport(state: .ready, seesSlots: true, asOf: scene.state.appliedIndex)), of: server, by: .server(server))
+        }
+    }
+
     mutating func use(percent: Int) {
         for server in scene.state.activeServers { storage.see(by: server.id, free: 100_000 - percent * 1_000) }
     }
@@ -51,7 +91,8 @@ private struct WatchedPool {
                 causes.ofPool(lackOfRoom: lackOfRoom, authorityEnd: certificateEnd)
                 + causes.of(PoolScene.one, certificateEnd: certificateEnd)
             let alerts = causes.alerts(watchedBy: PoolScene.one, isMaster: true)
-            guard let report = watch.report(findings, beside: alerts, at: .zero + .milliseconds(scene.clock), time: time) else { continue }
+            let wanted = findings.filter { takesAdvice || $0.cause.severity != .advice }
+            guard let report = watch.report(wanted, beside: alerts, at: .zero + .milliseconds(scene.clock), time: time) else { continue }
             #expect(scene.apply(.alerts(report), by: .server(PoolScene.one)) == .done(.none))
         }
     }
@@ -71,8 +112,109 @@ struct AlertTests {
         pool.report(.fenced(.leaseEnded), of: PoolScene.two)
         pool.pass(120)
 
-        #expect(pool.open == [.alertServerFenced(server: "beta", cause: "lease-ended", machines: 0)] && pool.messages == 1)
+        #expect(pool.open == [.alertServerFenced(server: "beta", cause: "lease-ended")] && pool.messages == 1)
         #expect(try #require(pool.scene.state.alerts.open.first).cause.since.milliseconds - start < 2_000)
+    }
+
+    @Test("a lost repository is one alert with its machines, before, during and after its symptoms", arguments: [false, true])
+    func hasOneAlertForLostRepository(hangs: Bool) throws {
+        var pool = try WatchedPool()
+        let id = try pool.runWithDisk("web")
+        let servers = pool.scene.state.activeServers
+        pool.lackOfRoom = .foreign("no room")
+        for server in servers { pool.report(.renewal(.master), of: server.id) }
+        pool.pass(15, step: 5)
+
+        for server in servers {
+            if hangs {
+                try pool.fail(FailedChecks.none.adding(silent: [StorageScene.identity]), on: server)
+            } else {
+                pool.storage.see(by: server.id, isSeen: false)
+            }
+        }
+        pool.pass(8)
+        let cause = try #require(pool.scene.state.alerts.open.first).cause
+        let view = PoolView(pool.scene.state, seenBy: .everything)
+        pool.pass(120, step: 10)
+        pool.use(percent: 0)
+        pool.pass(25, step: 5)
+
+        #expect(cause.message.includes(.alertRepositoryLost(repository: "main", everywhere: true, count: 1)))
+        #expect(cause.severity == .critical && cause.machines == [id] && cause.object == AlertObject(.repository, "main"))
+        #expect(view.awaitedRepositories(of: try #require(view.machine(id))) == [pool.storage.main])
+        #expect(pool.open.isEmpty && pool.messages == 2)
+    }
+
+    @Test("the alert of a server names the machines that have started elsewhere, without a second message")
+    func namesMovedMachines() throws {
+        var pool = try WatchedPool()
+        let id = try pool.scene.runMachine("web", on: PoolScene.two)
+        pool.scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.pass(1)
+
+        pool.scene.apply(.startMachine(id), by: .master(PoolScene.one))
+        pool.scene.observe(id, .running)
+        pool.pass(1)
+
+        #expect(pool.open.first?.includes(.alertServerEffects(moved: Message.alertNames(names: ["web"], rest: 0))) == true)
+        #expect(pool.messages == 1)
+    }
+
+    @Test("a nearly full system disk and a failed machine have their alerts")
+    func reportsDiskAndMachine() throws {
+        var pool = try WatchedPool()
+        let id = try pool.scene.createMachine()
+        let server = pool.scene.state.activeServers[0]
+
+        try pool.scene.start(id)
+        pool.scene.observe(id, .stopped(.startFailed, cause: .foreign("no")))
+        try pool.fail(FailedChecks(codes: [FailedChecks.fullDisk]), on: server)
+        pool.pass(25, step: 5)
+
+        #expect(pool.codes == [Message.alertSystemDiskNearlyFull.code, Message.alertMachinesFailed.code])
+    }
+
+    @Test("a sound pool has only advice, and sends none of it")
+    func advises() throws {
+        var pool = try WatchedPool()
+        pool.takesAdvice = true
+        _ = try pool.scene.createMachine()
+
+        pool.pass(600, step: 60)
+        let codes = pool.codes
+        pool.scene.apply(.alerts(.configure(AlertSettingsChange(mailTo: ["a@b"]))))
+        pool.pass(1)
+        let mails = pool.mail()
+
+        #expect(codes == [Message.alertNoMachineRuns.code, Message.alertNoBackupPlan.code, Message.alertsGoNowhere.code])
+        #expect(pool.codes.count == 2 && mails == 0)
+    }
+
+    @Test("a mute outlasts a flapping cause, and ends with a message when it runs out or the alert gets worse")
+    func mutes() throws {
+        var pool = try WatchedPool()
+        var mails: [Int] = []
+        func use(_ percent: Int, for seconds: Int = 100) {
+            pool.use(percent: percent)
+            pool.pass(seconds, step: 20)
+            mails.append(pool.mail())
+        }
+        pool.scene.apply(.alerts(.configure(AlertSettingsChange(mailTo: ["a@b"]))))
+
+        use(91)
+        try pool.handle(.mute(seconds: 750, reason: "ordered"))
+        use(0)
+        use(91)
+        use(0, for: 400)
+        use(91)
+        use(91)
+        try pool.handle(.acknowledge(reason: ""))
+        try pool.handle(.mute(seconds: 750, reason: "ordered"))
+        use(99)
+
+        #expect(mails == [1, 1, 0, 0, 0, 1, 1])
+        #expect(pool.scene.state.alerts.open.map { $0.muted == nil && $0.acknowledged == nil } == [true])
     }
 
     @Test("a freeze that ended without a master is one alert for all servers")
@@ -80,6 +222,7 @@ struct AlertTests {
         var pool = try WatchedPool()
 
         for server in pool.scene.state.activeServers { pool.scene.reportFreeze(of: server.id, isOver: true) }
+        pool.repair()
         pool.pass(2)
         #expect(pool.codes == [Message.alertMachinesFrozen.code])
         pool.pass(30)
@@ -92,6 +235,7 @@ struct AlertTests {
 
         pool.report(.fenced(.requested), of: PoolScene.two)
         pool.scene.open(PoolScene.two, format: 3)
+        pool.repair()
         pool.pass(2)
         #expect(pool.codes == [Message.alertServerWasFenced.code])
         pool.pass(30)
@@ -160,7 +304,7 @@ struct AlertTests {
         #expect(pool.open == [.alertLeaseWithoutStorage(count: 2, servers: ["beta", "gamma"], rest: 0)] && pool.messages == 2)
     }
 
-    @Test("protected machines that cannot start again are one alert with the reason")
+    @Test("the alert of a server has its machines that cannot start again, and the reason")
     func reportsMachines() throws {
         var pool = try WatchedPool()
         for name in ["db", "web"] { _ = try pool.scene.runMachine(name, on: PoolScene.two) }
@@ -168,8 +312,9 @@ struct AlertTests {
         pool.report(.fenced(.leaseEnded), of: PoolScene.two)
         pool.pass(30, step: 5)
 
-        #expect(pool.codes == [Message.alertServerFenced.code, Message.alertMachinesDown.code])
-        #expect(pool.open.last?.includes(.alertMachinesDown(count: 2, vms: ["db", "web"])) == true && pool.open.last?["reason"] != nil)
+        #expect(pool.codes == [Message.alertServerFenced.code])
+        #expect(pool.open.last?.includes(.alertServerEffects(stuck: Message.alertNames(names: ["db", "web"], rest: 0))) == true)
+        #expect(pool.open.last?.includes(.noServerNow) == true)
     }
 
     @Test("the attempts of a start that always fails do not delay the alert")
@@ -178,6 +323,7 @@ struct AlertTests {
         let id = try pool.scene.runMachine("web", on: PoolScene.two)
         pool.scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
         pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.scene.open(PoolScene.two, format: 3)
 
         for _ in 0..<4 {
             _ = try pool.scene.task(pool.scene.apply(.startMachine(id), by: .master(PoolScene.one)))

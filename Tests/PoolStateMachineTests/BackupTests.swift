@@ -59,7 +59,7 @@ import Testing
         func alerts(afterHours hours: Int) -> [String] {
             let time = scene.state.poolTime + .seconds(hours * 3_600)
             let findings = AlertCauses(scene.state, at: time).ofPool(lackOfRoom: nil, authorityEnd: time + .seconds(86_400 * 999))
-            return findings.map(\.cause.message.code).filter { $0.contains("backup") }
+            return findings.filter { $0.cause.severity != .advice }.map(\.cause.message.code).filter { $0.contains("backup") }
         }
     }
 

@@ -27,7 +27,7 @@ struct AlertTests {
         let defined = try Self.definedMetrics()
         let named = Set(try Self.text(file).matches(of: #/ovm_[a-z_]+/#).map { Self.family(String($0.output)) })
 
-        #expect(defined.count > 60 && named.count > 5)
+        #expect(defined.count > 60 && named.contains("ovm_alert"))
         #expect(named.subtracting(defined) == [])
     }
 
@@ -36,7 +36,7 @@ struct AlertTests {
         let (rules, tests) = (try Self.text("ovm-alerts.yml"), try Self.text("ovm-alerts-test.yml"))
         let alerts = rules.matches(of: #/- alert: ([A-Za-z]+)/#).map { String($0.output.1) }
 
-        #expect(alerts.count > 5)
+        #expect(alerts.contains("OvmAlert"))
         #expect(rules.matches(of: #/summary: \S/#).count == alerts.count)
         #expect(rules.matches(of: #/description: \S/#).count == alerts.count)
         for alert in alerts { #expect(tests.contains("alertname=\"\(alert)\""), "\(alert)") }

@@ -10,18 +10,27 @@ struct AlertRoundTripTests {
     @Test("each command and the whole table come back as they were")
     func roundTrips() throws {
         var state = try WireRoundTripTests.busyState()
-        let causes = ["a", "b"].map { AlertCause($0, .critical, .alertAgentDown(server: $0), extent: 2, since: PoolTime(milliseconds: 7)) }
+        let causes = ["a", "b"].map {
+            AlertCause(
+                $0, .critical, .alertAgentDown(server: $0), extent: 2, since: PoolTime(milliseconds: 7), object: AlertObject(.server, $0),
+                machines: [VirtualMachineID(4)])
+        }
         let change = AlertSettingsChange(
             mailTo: ["a@b"], mailFrom: "c@d", mailServer: "smtp://m", mailUser: "u", mailPassword: "p", webhook: "http://w",
             proxy: "http://p")
         let commands: [AlertCommand] = [
             .configure(AlertSettingsChange(mailTo: [], webhook: "")), .configure(change), .report(present: causes, gone: []),
             .report(present: [], gone: ["a"]), .delivered(.mail, through: 2, failure: nil),
-            .delivered(.webhook, through: 0, failure: .foreign("down")),
+            .delivered(.webhook, through: 0, failure: .foreign("down")), .handle(2, .reset), .handle(2, .acknowledge(reason: "a")),
+            .handle(2, .mute(seconds: 9, reason: "b")),
         ]
 
         for command in commands {
-            let principal: Principal = if case .configure = command { .root(ServerID(1)) } else { .server(ServerID(1)) }
+            let principal: Principal =
+                switch command {
+                case .configure, .handle: .root(ServerID(1))
+                default: .server(ServerID(1))
+                }
             let entry = PoolEntry(command: .alerts(command), principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
             #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)

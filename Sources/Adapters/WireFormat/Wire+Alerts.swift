@@ -10,6 +10,7 @@ extension WireAlertCommand {
         case .report(let present, let gone): report = .with { ($0.present, $0.gone) = (present.map { WireAlertCause($0) }, gone) }
         case .delivered(let way, let through, let failure): delivered = WireAlertDelivery(way, through: through, failure: failure)
         case .dismissSecrets: dismissSecrets = true
+        case .handle(let id, let handling): handle = WireAlertHandling(id, handling)
         }
     }
 
@@ -23,8 +24,50 @@ extension WireAlertCommand {
             return .delivered(
                 try WireField.alertWay(wire.way), through: wire.through, failure: wire.hasFailure ? try wire.failure.model() : nil)
         case .dismissSecrets: return .dismissSecrets
+        case .handle(let wire): return .handle(wire.alert, try wire.model())
         case nil: throw .unknown("alerts.kind")
         }
+    }
+}
+
+extension WireAlertHandling {
+    fileprivate init(_ id: UInt64, _ handling: AlertHandling) {
+        self.init()
+        alert = id
+        switch handling {
+        case .acknowledge(let text):
+            acknowledge = true
+            reason = text
+        case .mute(let seconds, let text):
+            muteSeconds = Int64(seconds)
+            reason = text
+        case .reset: reset = true
+        }
+    }
+
+    fileprivate func model() throws(WireError) -> AlertHandling {
+        switch kind {
+        case .acknowledge: return .acknowledge(reason: reason)
+        case .muteSeconds(let seconds): return .mute(seconds: Int(clamping: seconds), reason: reason)
+        case .reset: return .reset
+        case nil: throw .unknown("alerts.handle")
+        }
+    }
+}
+
+extension WireAlertMark {
+    fileprivate init(_ mark: AlertMark) {
+        self.init()
+        author = mark.author
+        milliseconds = mark.time.milliseconds
+        reason = mark.reason
+        if let until = mark.until { untilMilliseconds = until.milliseconds }
+    }
+
+    fileprivate var model: AlertMark {
+        AlertMark(
+            author: author, time: PoolTime(milliseconds: milliseconds), reason: reason,
+            until: hasUntilMilliseconds ? PoolTime(milliseconds: untilMilliseconds) : nil)
     }
 }
 
@@ -70,14 +113,22 @@ extension WireAlertCause {
         severity = cause.severity.rawValue
         message = WireMessage(cause.message)
         (extent, sinceMilliseconds) = (Int64(cause.extent), cause.since.milliseconds)
+        machines = cause.machines.map(\.number)
+        guard let root = cause.object else { return }
+        object.kind = root.kind.rawValue
+        object.name = root.name
     }
 
     fileprivate func model() throws(WireError) -> AlertCause {
         guard let severity = AlertSeverity(rawValue: severity) else { throw .unknown("alert.severity") }
         guard Alert.subjectBytes.contains(subject.utf8.count) else { throw .outOfRange("alert.subject") }
+        guard machines.count <= PoolLimits.machines else { throw .outOfRange("alert.machines") }
+        let kind = AlertObject.Kind(rawValue: object.kind)
+        guard kind != nil || !hasObject else { throw .unknown("alert.object") }
         return AlertCause(
             subject, severity, try message.model(), extent: try WireField.amount(extent, "alert.extent"),
-            since: PoolTime(milliseconds: sinceMilliseconds))
+            since: PoolTime(milliseconds: sinceMilliseconds), object: kind.map { AlertObject($0, object.name) },
+            machines: machines.map { VirtualMachineID($0) })
     }
 }
 
@@ -87,11 +138,15 @@ extension WireAlertState {
         (settings, revision) = (WireAlertSettings(AlertSettingsChange(to: table.settings)), table.revision)
         failures = AlertWay.allCases.compactMap { way in table.failures[way].map { WireAlertDelivery(way, failure: $0) } }
         exposedSecrets = table.exposedSecrets
+        changedAt = table.changedAt.number
         alerts = table.all.map { alert in
             var wire = WireAlert()
             (wire.id, wire.revision) = (alert.id, alert.revision)
             (wire.cause, wire.unsent) = (WireAlertCause(alert.cause), alert.unsent.map(\.rawValue))
             if let end = alert.endedAt { wire.endedAtMilliseconds = end.milliseconds }
+            if let mark = alert.acknowledged { wire.acknowledged = WireAlertMark(mark) }
+            if let mark = alert.muted { wire.muted = WireAlertMark(mark) }
+            if let cause = alert.markedCause { wire.markedCause = WireAlertCause(cause) }
             return wire
         }
     }
@@ -103,11 +158,17 @@ extension WireAlertState {
         var causes: [AlertWay: PoolModel.Message] = [:]
         for wire in failures { causes[try WireField.alertWay(wire.way)] = try wire.failure.model() }
         let all = try alerts.converted { (wire) throws(WireError) in
-            Alert(
+            var alert = Alert(
                 id: wire.id, cause: try wire.cause.model(),
                 endedAt: wire.hasEndedAtMilliseconds ? PoolTime(milliseconds: wire.endedAtMilliseconds) : nil, revision: wire.revision,
                 unsent: try wire.unsent.converted(WireField.alertWay))
+            if wire.hasAcknowledged { alert.acknowledged = wire.acknowledged.model }
+            if wire.hasMuted { alert.muted = wire.muted.model }
+            if wire.hasMarkedCause { alert.markedCause = try wire.markedCause.model() }
+            return alert
         }
-        return AlertTable(settings: checked, all: all, revision: revision, failures: causes, exposedSecrets: exposedSecrets)
+        return AlertTable(
+            settings: checked, all: all, revision: revision, failures: causes, exposedSecrets: exposedSecrets,
+            changedAt: LogIndex(changedAt))
     }
 }

@@ -1,14 +1,33 @@
-package enum AlertSeverity: String, Hashable, Sendable, CaseIterable {
+package enum AlertSeverity: String, Hashable, Comparable, Sendable, CaseIterable {
+    /// Nothing has failed, and nothing needs haste. The pool sends no message.
+    case advice
     /// Everything runs, but the pool has lost a reserve.
     case warning
     /// Virtual machines are down or out of reach, or will be soon.
     case critical
+
+    package static func < (left: AlertSeverity, right: AlertSeverity) -> Bool { left != right && (left == .advice || right == .critical) }
 }
 
 /// The ways by which an alert reaches people.
 package enum AlertWay: String, Hashable, Sendable, CaseIterable, MessageArgument {
     case mail
     case webhook
+}
+
+/// The object that has the fault.
+package struct AlertObject: Hashable, Sendable {
+    package enum Kind: String, Hashable, Sendable, CaseIterable {
+        case server, repository, machine, target, network
+    }
+
+    package let kind: Kind
+    package let name: String
+
+    package init(_ kind: Kind, _ name: String) {
+        self.kind = kind
+        self.name = name.cut(toBytes: PoolLimits.factBytes)
+    }
 }
 
 /// A condition that needs an operator.
@@ -22,22 +41,85 @@ package struct AlertCause: Hashable, Sendable {
     package var extent: Int
     /// The time at which the condition was first seen.
     package var since: PoolTime
+    package let object: AlertObject?
+    /// The machines that suffer, sorted. Their readers see the alert.
+    package var machines: [VirtualMachineID]
 
-    package init(_ subject: String, _ severity: AlertSeverity, _ message: Message, extent: Int = 1, since: PoolTime = .zero) {
+    package init(
+        _ subject: String, _ severity: AlertSeverity, _ message: Message, extent: Int = 1, since: PoolTime = .zero,
+        object: AlertObject? = nil, machines: [VirtualMachineID] = []
+    ) {
         self.subject = subject
         self.severity = severity
         self.message = message.bounded
         self.extent = extent
         self.since = since
+        self.object = object
+        self.machines = machines.sorted()
+    }
+
+    /// Whether the severity has risen, or further objects suffer. Advice does not get worse by its size.
+    package func isWorse(than former: AlertCause) -> Bool {
+        guard severity != .advice else { return false }
+        return severity > former.severity || extent > former.extent || !Set(former.machines).isSuperset(of: machines)
+    }
+}
+
+/// An operator's acknowledgement or mute of an alert.
+package struct AlertMark: Hashable, Sendable {
+    package static let muteSeconds = 1...365 * 86_400
+
+    /// The name of the account, or `root`.
+    package let author: String
+    package let time: PoolTime
+    package let reason: String
+    /// The end of a mute. Nil for an acknowledgement.
+    package let until: PoolTime?
+
+    package init(author: String, time: PoolTime, reason: String, until: PoolTime? = nil) {
+        self.author = author
+        self.time = time
+        self.reason = reason
+        self.until = until
+    }
+
+    package func hasEnded(at now: PoolTime) -> Bool { until.map { $0 <= now } ?? false }
+}
+
+/// An operator's answer to an open alert.
+package enum AlertHandling: Hashable, Sendable {
+    case acknowledge(reason: String)
+    case mute(seconds: Int, reason: String)
+    /// Takes both back.
+    case reset
+
+    package func check() throws(Refused) {
+        switch self {
+        case .acknowledge(let reason): try Self.check(reason, leastBytes: 0)
+        case .mute(let seconds, let reason):
+            guard AlertMark.muteSeconds.contains(seconds) else {
+                throw Refused(.invalidValue, .alertMuteInvalid(limit: AlertMark.muteSeconds.upperBound))
+            }
+            try Self.check(reason, leastBytes: 1)
+        case .reset: break
+        }
+    }
+
+    private static func check(_ reason: String, leastBytes: Int) throws(Refused) {
+        guard (leastBytes...PoolLimits.reasonBytes).contains(reason.utf8.count), reason.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
+            throw Refused(.invalidValue, .alertReasonInvalid(limit: PoolLimits.reasonBytes))
+        }
     }
 }
 
 /// An alert of the pool, open or over.
 package struct Alert: Hashable, Sendable {
     /// The limit for open alerts. The built-in causes of the largest pool stay below it.
-    package static let mostOpen = 512
+    package static let mostOpen = 1_024
     /// The number of ended alerts that the pool keeps.
     package static let mostEnded = 128
+    /// An ended alert with more machines forgets them.
+    package static let mostMachinesOfEnded = 1_000
     /// The limit for each list of one report.
     package static let mostInReport = 32
     package static let subjectBytes = 1...64
@@ -52,6 +134,10 @@ package struct Alert: Hashable, Sendable {
     package var revision: UInt64
     /// The ways that have not carried this revision yet, in the order of `AlertWay.allCases`.
     package var unsent: [AlertWay]
+    package var acknowledged: AlertMark?
+    package var muted: AlertMark?
+    /// The cause as it was at the newest of these marks. Both end when the cause gets worse than this.
+    package var markedCause: AlertCause?
 
     package init(id: UInt64, cause: AlertCause, endedAt: PoolTime? = nil, revision: UInt64, unsent: [AlertWay] = []) {
         self.id = id
@@ -76,4 +162,6 @@ package enum AlertCommand: Hashable, Sendable {
     case delivered(AlertWay, through: UInt64, failure: Message?)
     /// An administrator accepts that removed servers know secrets which the pool still uses.
     case dismissSecrets
+    /// A manager answers the open alert with this number, for everybody.
+    case handle(UInt64, AlertHandling)
 }

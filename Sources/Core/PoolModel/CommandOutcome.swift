@@ -81,6 +81,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     /// A virtual machine cannot be added to a rule, or removed from it, by its name.
     case ruleMembership = "rule-membership"
     case tooManyRules = "too-many-rules"
+    case alertNotFound = "alert-not-found"
     case taskNotFound = "task-not-found"
     case taskNotCancellable = "task-not-cancellable"
     case accountNotFound = "account-not-found"
@@ -146,7 +147,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
             .groupNotFound, .repositoryNotFound, .volumeNotFound, .templateNotFound:
             .notFound
         case .notAllowed, .administratorNeeded, .tokenExpired, .tokenUsed, .tokenSecretWrong: .forbidden
-        case .backupNotFound, .networkNotFound: .notFound
+        case .alertNotFound, .backupNotFound, .networkNotFound: .notFound
         case .backupConflict, .backupTargetFailed, .networkConflict: .conflict
         case .maintenanceRefused: .conflict
         case .invalidValue: .invalid

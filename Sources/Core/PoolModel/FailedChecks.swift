@@ -1,6 +1,6 @@
 /// The checks of `ovm doctor` that fail when a server's agent runs them. They are a part of the server's facts.
 package struct FailedChecks: Hashable, Sendable {
-    /// The codes of the faults, sorted, for example `no-bridge`. The pool interprets only `silence`. A newer agent may report new ones.
+    /// The codes of the faults, sorted, for example `no-bridge`. The pool interprets only those below. A newer agent may report new ones.
     package let codes: [String]
     /// The identities of the repositories to which the server cannot write, sorted.
     package let repositories: [UniqueIdentifier]
@@ -8,6 +8,9 @@ package struct FailedChecks: Hashable, Sendable {
     package static let none = FailedChecks()
     /// The code for a repository that hangs. Its last sighting stays in the facts for a minute.
     package static let silence = "repository-silent"
+    package static let unwritable = "repository-unwritable"
+    package static let fullDisk = "data-disk-nearly-full"
+    package static let inactiveHolder = "lease-holder-inactive"
 
     package init(codes: [String] = [], repositories: [UniqueIdentifier] = []) {
         self.codes = Set(codes).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }

@@ -88,6 +88,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case alertOpened = "alert-opened"
     /// An open alert has another kind, or affects more objects.
     case alertChanged = "alert-changed"
+    /// An operator has acknowledged or muted an alert, or that has ended.
+    case alertHandled = "alert-handled"
     case alertEnded = "alert-ended"
     /// A backup target was added, changed or removed.
     case backupTargetChanged = "backup-target-changed"

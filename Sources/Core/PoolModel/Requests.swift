@@ -176,7 +176,7 @@ extension PoolCommand {
             .volume(_, .delete):
             1
         case .backup: BackupLimits.format
-        case .alerts(.configure), .alerts(.report), .alerts(.delivered): 3
+        case .alerts(.configure), .alerts(.report), .alerts(.delivered), .alerts(.handle): 3
         case .alerts(.dismissSecrets): PoolLimits.securityFormat
         case .template(_, .approve), .template(_, .delete): 1
         case .template(_, .change): 5

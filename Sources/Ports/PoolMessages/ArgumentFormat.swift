@@ -49,6 +49,16 @@ enum ArgumentFormat: Sendable {
             "other-storage": "uses other slots than the master",
             "unknown": "does not ask for its lease, and the master finds no beat of it in the slots",
         ]),
+        // The kinds of roots, and the subjects of all other alerts that have machines.
+        "trouble": .vocabulary([
+            "server": "Server", "repository": "Repository", "machines": "An automatic start does not succeed",
+            "machines/waiting": "An automatic start does not succeed", "machines/failed": "A machine has failed",
+            "machines/unmanaged": "A machine runs outside the pool's control", "crashes": "A guest has crashed or hung",
+            "protection": "The protection against the failure of a server has ended", "lease/frozen": "A server has frozen its machines",
+            "rules/hard": "A hard rule is broken", "rules/soft": "A soft rule is broken", "backups": "The last good backup is too old",
+            "backups/unplanned": "A backup plan is missing", "backup-tracking": "Earlier backups may lack changes",
+            "restore-tests": "A restore test has failed",
+        ]),
         "console": .vocabulary(["text": "text console", "log": "console log"]),
         "noun": .vocabulary([
             "change-device": "device change", "change-devices": "device change", "migrate": "migration", "vm": "virtual machine",

@@ -88,11 +88,11 @@ package actor AlertDuty: AlertPort {
         }
     }
 
-    /// - Parameter rest: the pause is at least so many times as long as the work, up to 5 seconds. That spares the processors of a large pool.
+    /// - Parameter rest: the pause is at least so many times as long as the work, up to 3 seconds. That spares the processors of a large pool.
     private static func repeating(rest: Int, _ work: () async -> Void) async {
         var worked = Duration.zero
         while true {
-            do { try await Task.sleep(for: max(pause, min(worked * rest, .seconds(5)))) } catch { return }
+            do { try await Task.sleep(for: max(pause, min(worked * rest, .seconds(3)))) } catch { return }
             worked = await ContinuousClock().measure(work)
         }
     }
@@ -124,8 +124,9 @@ package actor AlertDuty: AlertPort {
         changeOwnAlert { $0.follow(hasMaster: hasMaster, ways: seen.ways, at: now) }
         let report = watch.report(seen.findings, beside: seen.alerts, at: now.monotonic, time: now.wall)
         guard hasMaster, seen.mayReport, let report, await propose(report), case .report(let present, _) = report else { return }
-        for cause in present where !seen.alerts.contains(where: { $0.isOpen && $0.cause.subject == cause.subject }) {
-            log.warning("\(AlertLetter.line(cause.message.words, bytes: 2_000))")
+        for cause in present
+        where cause.severity != .advice && !seen.alerts.contains(where: { $0.isOpen && $0.cause.subject == cause.subject }) {
+            log.warning("\(AlertLetter.line(cause.explained.words, bytes: 2_000))")
         }
     }
 

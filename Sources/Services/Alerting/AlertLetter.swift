@@ -32,7 +32,7 @@ struct AlertLetter: Sendable {
 
     /// The words of an alert, in one line. They may contain foreign texts, such as an error of Xen.
     private static func words(of alert: Alert) -> String {
-        let wording = alert.cause.message.wording
+        let wording = alert.cause.explained.wording
         return line(alert.isOpen || alert.isNotice ? wording.whole : wording.detail, bytes: textBytes)
     }
 
@@ -119,6 +119,8 @@ struct AlertLetter: Sendable {
                 "since": .text(APITime(milliseconds: alert.cause.since.milliseconds).description),
             ]
             members["endedAt"] = alert.endedAt.map { .text(APITime(milliseconds: $0.milliseconds).description) }
+            members["object"] = alert.cause.object.map { .object(["kind": .text($0.kind.rawValue), "name": .text($0.name)]) }
+            members["machineCount"] = .integer(Int64(alert.cause.machines.count))
             if alert.isNotice {
                 members["status"] = .text("notice")
                 members.removeValue(forKey: "severity")

@@ -113,6 +113,9 @@ package struct PoolAccess: Sendable {
             guard let events = state.events.since(index, most: APILimits.watchEvents + 1), events.count <= APILimits.watchEvents else {
                 return .nothing
             }
+            // The return of a repository changes the documents of machines and volumes, but only the version of a server.
+            let hadLoss = state.alerts.all.contains { $0.cause.message.code == Message.alertRepositoryLost.code }
+            if hadLoss, state.activeServers.contains(where: { $0.changedAt > index }) { return .comparison }
             return events.allSatisfy { PoolEventKind(rawValue: $0.kind)?.isInVersions ?? false } ? .versions : .comparison
         }
         guard case .value(let way, _) = read else { return .nothing }
@@ -163,7 +166,7 @@ extension PoolEventKind {
             .accountLoggedIn, .accountLoggedOut, .tokenCreated, .tokenRevoked, .serverJoined, .serverFacts, .serverLost, .serverReachable,
             .sessionOpened, .sessionReleased, .sessionBlocked, .maintenanceOn, .maintenanceOff, .settingChanged:
             true
-        case .alertOpened, .alertChanged, .alertEnded: true
+        case .alertOpened, .alertChanged, .alertHandled, .alertEnded: true
         default: false
         }
     }

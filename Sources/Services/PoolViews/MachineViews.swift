@@ -30,7 +30,8 @@ extension MachineDocument {
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
-        protection = MachineProtectionDocument(machine)
+        waitsForDisks = state.awaitedRepositories(of: machine).isEmpty ? nil : true
+        protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true)
         (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)
         // Each change of a tag sends this document to the web pages, so it must stay small and cheap.
         if (1...256).contains(machine.tags.count) {

@@ -1,4 +1,3 @@
-import OpenSSLTransport
 import PoolMessages
 import AgentCore
 package import AgentPorts
@@ -27,46 +26,17 @@ extension ServerReference {
 }
 
 extension PoolDocument {
-    /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
-    package init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
+    /// With the figures that the document of a former state lacks.
+    package init(present state: PoolView, _ pool: PoolSummary) {
         self.init(state, pool)
-        openAlerts = state.alerts?.count(where: \.isOpen)
+        openAlerts = state.troubleCount
+        alertsChangedAt = state.alertsChangedAt.number
         if state.formatVersion >= BackupLimits.format { machinesWithoutBackupPlan = state.machinesWithoutBackupPlan }
-        if let warning = state.certificateWarning(at: max(now, state.poolTime)) {
-            blockedReasons = (blockedReasons ?? []) + [warning]
-        }
-        if master == nil { blockedReasons = [Self.blockedReasonWithoutMaster] + (blockedReasons ?? []) }
     }
-
-    private static let blockedReasonWithoutMaster = """
-        The pool has no Server Pool Master, so nothing can be changed. Start the agents that are down. \
-        More than half of the voting servers must be running. If too many servers are lost for good, read `ovm pool recover --help`.
-        """
 
     package init(_ state: PoolView, _ pool: PoolSummary) {
         let servers = state.activeServers
         let machines = state.storedMachines.reduce(into: [MachineStatus: Int]()) { $0[$1.status, default: 0] += 1 }
-        let sorted = servers.sorted { $0.name < $1.name }
-        var blockedReasons = sorted.compactMap { server -> String? in
-            switch ServerStatusWord(server) {
-            case .blocked, .fenced: state.blockedReason(of: server)?.words
-            case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0.words)" }
-            case .maintenance, .active: state.faultOfProtection(on: server)?.words
-            case .stopped: state.obstacleToRestart(from: server)?.words
-            case .dead, .joining: nil
-            }
-        }
-        for server in sorted {
-            blockedReasons += FailedCheckDocument.list(of: server, state).map { "Server \(server.name): \($0.cause) \($0.remedy)" }
-        }
-        for repository in state.repositories where repository.job == nil && state.space(of: repository) == nil {
-            blockedReasons.append(
-                """
-                No server sees repository "\(repository.name)". Mount or connect its storage. `ovm storage show \(repository.name)` \
-                has the details.
-                """)
-        }
-
         let usable = servers.filter { ServerStatusWord($0) == .active }
         self.init(
             id: pool.pool.description, name: pool.name, authority: pool.authority.description, formatVersion: state.formatVersion,
@@ -78,8 +48,7 @@ extension PoolDocument {
             machines: MachineCountsDocument(
                 total: state.machineCount, byStatus: Dictionary(uniqueKeysWithValues: machines.map { ($0.rawValue, $1) })),
             capacity: usable.reduce(.none) { $0 + ResourcesDocument(capacityOf: $1, overcommitRatio: state.overcommitRatio) },
-            free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) },
-            blockedReasons: blockedReasons.isEmpty ? nil : blockedReasons)
+            free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) })
         highAvailability = AvailabilityDocument(state)
         if let status = state.addressStatus {
             address = PoolAddressDocument(url: status.url, server: status.holder.flatMap(state.nameOfServer)?.text)
@@ -149,15 +118,6 @@ extension FindingDocument {
 
 extension APITime {
     package init(_ time: PoolTime) { self.init(milliseconds: time.milliseconds) }
-}
-
-extension PoolView {
-    /// The warning for the status of the pool. Nil if the certificate is valid for long enough, or if there is none.
-    fileprivate func certificateWarning(at now: PoolTime) -> String? {
-        guard let certificate = webCertificate, certificate.isNearEnd(at: now) else { return nil }
-        let end = CertificateTime(secondsSinceEpoch: certificate.expiresAt.milliseconds / 1_000)
-        return "The \(certificate) is valid only until \(end). Set a new one: `ovm pool certificate set CHAIN KEY`."
-    }
 }
 
 extension CapacitySettingsDocument {

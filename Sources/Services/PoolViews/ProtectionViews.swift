@@ -4,10 +4,10 @@ package import PoolRequests
 package import PoolStateMachine
 
 extension MachineProtectionDocument {
-    package init(_ machine: VirtualMachine) {
+    package init(_ machine: VirtualMachine, waitsForDisks: Bool) {
         let status =
             switch machine.placement?.protection {
-            case .on?: "protected"
+            case .on?: waitsForDisks ? "unprotected" : "protected"
             case .wanted?: "pending"
             case .off?: "unprotected"
             case nil: "not-running"
@@ -17,8 +17,9 @@ extension MachineProtectionDocument {
 
     /// With the reason, which depends on other objects and takes time to find.
     package init(explaining machine: VirtualMachine, _ state: PoolView) {
-        self.init(machine)
-        let obstacle = state.obstacleToProtection(of: machine)?.shown
+        let lost = state.awaitedRepositories(of: machine).first.flatMap { state.repository($0) }
+        self.init(machine, waitsForDisks: lost != nil)
+        let obstacle = (lost.map { Message.machineWaitsForDisks(repository: $0.name) } ?? state.obstacleToProtection(of: machine))?.shown
         (reason, remedy) = (obstacle?.sentence, obstacle?.remedy)
     }
 }
@@ -50,7 +51,7 @@ extension AvailabilityDocument {
     init(_ state: PoolView) {
         let obstacle = (state.obstacleToProtection ?? state.obstacleToFencing)?.shown
         let servers = state.activeServers.map(\.id)
-        let protected = servers.reduce(0) { $0 + state.countProtected(on: $1) }
+        let protected = servers.reduce(0) { $0 + state.countSafe(on: $1) }
         self.init(
             status: obstacle == nil ? "on" : state.settings.availability.isOn ? "unavailable" : "off", protectedMachines: protected,
             unprotectedMachines: state.storedMachines.count { $0.machine.placement != nil } - protected)

@@ -15,6 +15,8 @@ package enum VolumeStatusWord: String, CaseIterable {
     case making, ready, resizing, moving, deleting, failed
     /// The volume was complete, and its file does not exist any more.
     case missing
+    /// The volume was complete, and its repository is lost: on all servers, or on the server of its machine.
+    case unreachable
 
     package init(_ state: VolumeState) {
         self =
@@ -32,7 +34,7 @@ package enum VolumeStatusWord: String, CaseIterable {
 extension RepositoryDocument {
     package init(_ repository: Repository, _ state: PoolView) {
         let space = state.space(of: repository)
-        let status: RepositoryStatusWord = repository.job != nil ? .preparing : space == nil ? .unreachable : .ready
+        let status: RepositoryStatusWord = repository.job != nil ? .preparing : state.isUnreachable(repository) ? .unreachable : .ready
         self.init(
             name: repository.name.text, id: repository.id.number, kind: repository.place.kind.rawValue,
             location: repository.place.location, identity: repository.place.identity.description, status: status.rawValue,
@@ -48,13 +50,18 @@ extension RepositoryDocument {
 extension VolumeDocument {
     package init(_ volume: Volume, _ state: PoolView) {
         let cause: String? = if case .failed(let cause) = volume.state { cause.shown.sentence } else { nil }
+        let users = state.machines(having: volume)
+        let isLost =
+            state.repository(volume.repository).map(state.isUnreachable) == true
+            || volume.kind == .disk && users.contains { state.awaitedRepositories(of: $0).contains(volume.repository) }
+        let word = isLost && volume.state == .ready ? .unreachable : VolumeStatusWord(volume.state)
         self.init(
             name: volume.name.text, id: volume.id.number, kind: volume.kind.rawValue,
             repository: state.repository(volume.repository)?.name.text ?? "", path: state.path(of: volume), sizeMiB: volume.size.count,
-            status: VolumeStatusWord(volume.state).rawValue, cause: cause, task: volume.state.job?.number,
+            status: word.rawValue, cause: cause, task: volume.state.job?.number,
             uploadTo: state.addressOfUpload(to: volume), sha256: state.checksum(of: volume)?.hexadecimal, approved: volume.isApproved,
             owner: volume.owner.flatMap { state.ownerName($0) }, group: volume.group.flatMap { state.groups[$0]?.name.text },
-            machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
+            machines: users.map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
         madeWith = volume.madeWith.flatMap { state.machine($0)?.name.text }
         if case .failed(let failure) = volume.state { remedy = failure.shown.remedy }

@@ -13,6 +13,10 @@ extension RandomCommands {
         case 0:
             return .alerts(
                 .configure(AlertSettingsChange(mailTo: ["ops\(turn % 2)@example.org"], webhook: turn % 3 == 0 ? "" : "http://chat")))
+        case 1 where !state.alerts.open.isEmpty:
+            let open = state.alerts.open
+            let handlings: [AlertHandling] = [.acknowledge(reason: "seen"), .mute(seconds: 1 + Int(turn % 7), reason: "repair"), .reset]
+            return .alerts(.handle(open[Int(turn / 15) % open.count].id, handlings[Int(turn % 3)]))
         case 2 where !state.exposedSecrets.isEmpty: return .alerts(.dismissSecrets)
         case 3:
             let failure: Message? = turn % 3 == 0 ? .foreign("The mail server is down.") : nil

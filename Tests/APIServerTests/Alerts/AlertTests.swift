@@ -3,6 +3,21 @@ import PoolModel
 import PoolStateMachine
 import Testing
 
+extension Scene {
+    /// Opens the alerts of the present causes without their hold times. Returns those that are more than advice.
+    func troubles() async throws -> [AlertDocument] {
+        let state = await gateway.state
+        let findings = AlertCauses(state, at: state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: PoolTime(milliseconds: 1 << 50))
+        let causes = findings.filter { $0.hold != nil && $0.cause.severity != .advice }.map(\.cause)
+        await gateway.apply(.alerts(.report(present: causes, gone: [])), .server(ServerID(1)))
+        return try await send("GET", "/v1/alerts").document(AlertListDocument.self).alerts
+    }
+}
+
+extension AlertDocument {
+    var whole: String { message.followed(by: remedy) }
+}
+
 @Suite("Alerts in the API")
 struct AlertTests {
     private static let settings = """
@@ -32,8 +47,45 @@ struct AlertTests {
         #expect(list.ways.map(\.code) == [nil, "alert-send-busy"])
         #expect(try await scene.send("GET", "/v1/pool").document(PoolDocument.self).openAlerts == 2)
         #expect(try await scene.send("GET", "/metrics").text.contains("ovm_alerts_open{severity=\"critical\"} 1\n"))
-        #expect(try await scene.send("GET", "/v1/alerts", as: "ulla").status == 403)
-        #expect(try await scene.send("GET", "/v1/pool", as: "ulla").document(PoolDocument.self).openAlerts == nil)
+        #expect(try await scene.send("GET", "/v1/alerts", as: "ulla").document(AlertListDocument.self).alerts.isEmpty)
+        #expect(try await scene.send("GET", "/v1/pool", as: "ulla").document(PoolDocument.self).openAlerts == 0)
+    }
+
+    @Test("a manager mutes an alert for everybody, and a user sees only his own part of it")
+    func handles() async throws {
+        let scene = try await Scene()
+        for name in ["mine", "foreign"] { _ = try await scene.createMachine(name) }
+        let ids = await scene.gateway.state.machinesInOrder.map(\.id)
+        await scene.gateway.apply(.machine(.numbered(ids[1]), .assign(owner: .named("ulla"), group: nil)), Scene.admin)
+        let cause = AlertCause("crashes", .critical, .foreign("foreign"), object: AlertObject(.machine, "foreign"), machines: ids)
+        await scene.gateway.apply(.alerts(.report(present: [cause], gone: [])), .server(ServerID(1)))
+
+        let muted: AlertDocument = try await scene.send("POST", "/v1/alerts/1/mute", #"{"seconds": 60, "reason": "foreign"}"#).document()
+        let seen = try await scene.send("GET", "/v1/alerts", as: "ulla")
+        let list: AlertListDocument = try seen.document()
+        let metrics = try await scene.send("GET", "/metrics").text
+        let reset: AlertDocument = try await scene.send("POST", "/v1/alerts/1/reset").document()
+
+        #expect(muted.muted?.by == "admin" && muted.machineCount == 2 && reset.muted == nil)
+        #expect(list.alerts.map(\.machines) == [["mine"]] && list.alerts.first?.machineCount == 1)
+        #expect(!list.mayHandle && !seen.text.contains("foreign") && metrics.contains("state=\"muted\""))
+        #expect(try await scene.send("POST", "/v1/alerts/1/mute", #"{"seconds": 60, "reason": ""}"#).status == 400)
+        #expect(try await scene.send("POST", "/v1/alerts/9/acknowledge", "{}").status == 404)
+    }
+
+    @Test("the disks of a lost repository are unreachable")
+    func showsLostDisks() async throws {
+        let storage = try await StorageScene()
+        let scene = storage.scene
+        try await storage.make(#"{"name": "data", "sizeMiB": 8, "repository": "main"}"#)
+
+        for server in await scene.gateway.state.activeServers {
+            await scene.gateway.apply(
+                .serverFacts(server: server.id, session: server.session, Scene.facts(memory: 4_096)), .server(server.id))
+        }
+
+        #expect(try await scene.send("GET", "/v1/volumes/data").document(VolumeDocument.self).status == "unreachable")
+        #expect(try await scene.troubles().contains { $0.code == Message.alertRepositoryLost.code && $0.object?.name == "main" })
     }
 
     @Test("only administrators reach the settings, a refused request stays out of the log, and no answer has a secret")

@@ -55,11 +55,11 @@ struct ProgressRouteTests {
         await scene.gateway.apply(lost, .master(ServerID(1)))
 
         let task: TaskDocument = try await scene.send("GET", "/v1/tasks/\(begun.task.id)").document()
-        let pool: PoolDocument = try await scene.send("GET", "/v1/pool").document()
+        let alerts = try await scene.troubles()
 
         #expect(task.status == "running" && task.progress?.phase == "waiting for its server")
         #expect(task.remedy?.action == "server-declare-dead" && task.remedy?.target == "beta")
-        #expect(pool.blockedReasons?.first?.contains("ovm server declare-dead beta") == true)
+        #expect(alerts.first?.whole.contains("ovm server declare-dead beta") == true)
     }
 
     @Test("there may be no progress, and for an ended task the master is not asked")

@@ -44,7 +44,8 @@ struct ProtectionRouteTests {
 
         #expect(pool.highAvailability == AvailabilityDocument(status: "on", protectedMachines: 1, unprotectedMachines: 0))
         #expect(pool.settings.highAvailability == AvailabilitySettingsDocument(isOn: true, leaseSeconds: 10, slots: "none", slotsPath: nil))
-        #expect(pool.blockedReasons?.count == 2 && alpha.lease?.holder == "missing" && alpha.lease?.remedy != nil)
+        #expect(try await scene.troubles().map(\.code) == [Message.alertServersCannotProtect.code])
+        #expect(alpha.lease?.holder == "missing" && alpha.lease?.remedy != nil)
         #expect(before.protection == MachineProtectionDocument(setting: "auto", status: "protected"))
         #expect(after.protection?.status == "unprotected" && after.protection?.remedy?.action == "vm-set")
     }

@@ -42,16 +42,15 @@ struct DeclareDeadRouteTests {
             let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
             return beta.blockedReason?.followed(by: beta.remedy) ?? "none"
         }
-        func toDo() async throws -> [String]? { try await scene.send("GET", "/v1/pool").document(PoolDocument.self).blockedReasons }
 
         let lost = try await blockedReason()
         await scene.gateway.apply(.recoverPool(without: [ServerID(2)]), .master(ServerID(1)))
-        let (leftOut, shown) = (try await blockedReason(), try await toDo())
+        let (leftOut, shown) = (try await blockedReason(), try await scene.troubles())
         _ = try await scene.send("POST", Self.path, #"{"session": 1}"#)
         let dead = try await blockedReason()
 
         #expect(lost.contains("systemctl start ovm-agent") && lost.contains("ovm server declare-dead beta"))
-        #expect(shown == ["Server beta is unreachable. \(leftOut)"])
+        #expect(shown.contains { $0.subject == "server/2" && $0.whole.hasSuffix(leftOut) })
         #expect(leftOut.contains("ovm server declare-dead beta") && !dead.contains("declare-dead"))
         for text in [leftOut, dead] {
             #expect(text.contains("ovm server remove beta") && text.contains("join again with an empty data directory"), "\(text)")
@@ -82,10 +81,10 @@ struct DeclareDeadRouteTests {
         await scene.gateway.apply(
             .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: blockedReason), .server(ServerID(2)))
 
-        let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
+        let alerts = try await scene.troubles()
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(pool.blockedReasons == [blockedReason.words])
+        #expect(alerts.map { $0.whole.hasSuffix(blockedReason.words) } == [true])
         #expect(beta.status == "blocked" && beta.blockedReason?.followed(by: beta.remedy) == blockedReason.words)
     }
 }

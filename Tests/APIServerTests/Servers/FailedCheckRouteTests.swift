@@ -16,9 +16,9 @@ struct FailedCheckRouteTests {
 
         let alpha = try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
-        let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
+        let alerts = try await scene.troubles()
 
         #expect(alpha.failedChecks?.map(\.code) == ["a-future-code", "no-bridge"] && beta.failedChecks == nil)
-        #expect(pool.blockedReasons?.count == 2 && pool.blockedReasons?.last?.hasSuffix(ServerFault.noBridge.remedy) == true)
+        #expect(alerts.count == 2 && alerts.last?.whole.hasSuffix(ServerFault.noBridge.remedy) == true)
     }
 }

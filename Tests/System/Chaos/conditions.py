@@ -117,6 +117,13 @@ def disk_full(server):
     server.start("agent")
 
 
+@condition
+def disk_nearly_full(server):
+    run("mount", "-o", "remount,size=48m", server.data)
+    yield
+    run("mount", "-o", f"remount,size={server.site.disk_size}", server.data)
+
+
 def replace_share(server, share, is_copy=False):
     """Only this server finds an empty folder in the place of the share, or a copy."""
     path = f"{server.site.shares}/{share}"

@@ -168,7 +168,7 @@ class Pool:
     def has_alert(self, about):
         """Waits longer than the hold time for an alert with this name among its arguments."""
         try:
-            return wait("an alert", lambda: any(f'"{about}"' in json.dumps(each["arguments"]) for each in self.get("alerts")["alerts"]), 30)
+            return wait("an alert", lambda: any(f'"{about}"' in json.dumps(each.get("arguments")) for each in self.get("alerts")["alerts"]), 30)
         except Failure:
             return False
 

@@ -60,7 +60,7 @@ class Server:
         self.is_cut = False
         os.mkdir(self.data)
         os.mkdir(self.records)
-        run("mount", "-t", "tmpfs", "-o", "size=64m,mode=700", "disk", self.data)
+        run("mount", "-t", "tmpfs", "-o", f"size={site.disk_size},mode=700", "disk", self.data)
         run("ip", "netns", "add", self.name)
         run("ip", "link", "add", "name", f"to-{self.name}", "type", "veth", "peer", "name", "eth0", "netns", self.name)
         run("ip", "link", "set", "dev", f"to-{self.name}", "master", "switch", "up")
@@ -213,7 +213,8 @@ class Site:
     With `has_more_shares`, vm1 has a CD from the repository `isos`, and the disks of vm2 and vm3 are in the repository `second`.
     """
 
-    def __init__(self, program, servers=3, profile="normal", has_more_shares=False):
+    def __init__(self, program, servers=3, profile="normal", has_more_shares=False, disk_size="64m"):
+        self.disk_size = disk_size
         self.program, self.count, self.profile = os.path.abspath(program), servers, profile
         self.folder = tempfile.mkdtemp(prefix="ovm-chaos-", dir="/var/tmp")
         self.library, self.events, self.servers, self.has_ended = f"{self.folder}/storage.so", [], [], threading.Event()

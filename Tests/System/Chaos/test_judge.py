@@ -2,6 +2,7 @@
 """Plants each kind of fault in a history, and expects the judge to find it."""
 import unittest
 
+from alert_truth import WAYS, Cause, judge_alerts
 from data_truth import BYTES, SETTINGS, SIZE, Verdict
 from data_world import Moment
 from judge import judge, pairs
@@ -172,6 +173,35 @@ class DataTests(unittest.TestCase):
 
     def test_a_row_without_a_check_fails_a_full_run(self):
         self.assertEqual(Verdict(show=lambda _: None).report(is_full=True), 1)
+
+
+class Alerts(unittest.TestCase):
+    """The repository is lost from 100 to 200."""
+
+    LOST = {"id": 1, "severity": "critical", "code": "lost", "object": {"kind": "repository", "name": "main"}, "machines": ["vm"],
+            "message": "Repository main is lost. A machine waits."}
+
+    def codes(self, *alerts, at=131, sent=120, ways=WAYS, later=()):
+        letters = [{"way": way, "at": sent, "text": f"(Alert {alert['id']}, since noon)"} for alert in alerts for way in ways]
+        cause = Cause("repository", "main", ("lost",), 100, ["vm"], end=200)
+        return {code for code, _ in judge_alerts([cause], [(at, alerts), (240, later)], letters)[0]}
+
+    def test_accepts_the_truth(self):
+        self.assertEqual(self.codes(self.LOST, later=[self.LOST | {"id": 2, "severity": "advice"}]), set())
+
+    def test_finds_silence(self):
+        self.assertEqual(self.codes(), {"no-alert"})
+        self.assertEqual(self.codes(self.LOST, at=125), {"not-checked"})
+        self.assertEqual(self.codes(self.LOST, ways=["mail"]), {"not-sent"})
+        self.assertEqual(self.codes(self.LOST, sent=132), {"late"})
+
+    def test_finds_false_alerts(self):
+        self.assertEqual(self.codes(self.LOST, self.LOST | {"id": 2}), {"twice"})
+        self.assertEqual(self.codes(self.LOST, self.LOST | {"id": 2, "code": "no-room"}), {"no-cause"})
+        self.assertEqual(self.codes(self.LOST, later=[self.LOST]), {"no-cause"})
+        self.assertEqual(self.codes(self.LOST, self.LOST | {"id": 2, "severity": "advice"}), {"needless-message"})
+        self.assertEqual(self.codes(self.LOST | {"machines": []}), {"wrong-machines"})
+        self.assertEqual(self.codes(self.LOST | {"message": "Leases end. Check main."}), {"root-not-first"})
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ step "if it is on, it restores the domain" 'in_dom0 "rm /etc/systemd/system/xend
 step "the agent waits and names the command" 'until_true $PATIENCE "pool pool status | grep -q \"systemctl mask xendomains\""
   [ "$(place pv)" = 1 ]; fails is pv PoweredOff; pool server show xen1 | grep blocked'
 step "when it is off, the agent names the domain" 'in_dom0 "systemctl mask xendomains"
-  until_true $PATIENCE "pool pool status | grep -q \"xl destroy $(domain pv)\""; fails is pv PoweredOff; pool pool status | grep "to do"'
+  until_true $PATIENCE "pool pool status | grep -q \"xl destroy $(domain pv)\""; fails is pv PoweredOff; pool pool status | grep "^alert"'
 step "the agent continues without the domain" 'in_dom0 "xl destroy pv"; becomes pv PoweredOff
   pool vm start pv; becomes pv Running; pool server show xen1 | grep active'
 

@@ -6988,6 +6988,20 @@ nonisolated struct WireAlertSettings: Sendable {
   fileprivate var _proxy: String? = nil
 }
 
+nonisolated struct WireAlertObject: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: String = String()
+
+  var name: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 nonisolated struct WireAlertCause: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -7010,11 +7024,97 @@ nonisolated struct WireAlertCause: Sendable {
 
   var sinceMilliseconds: Int64 = 0
 
+  var object: WireAlertObject {
+    get {_object ?? WireAlertObject()}
+    set {_object = newValue}
+  }
+  /// Returns true if `object` has been explicitly set.
+  var hasObject: Bool {self._object != nil}
+  /// Clears the value of `object`. Subsequent reads from it will return its default value.
+  mutating func clearObject() {self._object = nil}
+
+  var machines: [UInt64] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _message: WireMessage? = nil
+  fileprivate var _object: WireAlertObject? = nil
+}
+
+nonisolated struct WireAlertMark: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var author: String = String()
+
+  var milliseconds: Int64 = 0
+
+  var reason: String = String()
+
+  var untilMilliseconds: Int64 {
+    get {_untilMilliseconds ?? 0}
+    set {_untilMilliseconds = newValue}
+  }
+  /// Returns true if `untilMilliseconds` has been explicitly set.
+  var hasUntilMilliseconds: Bool {self._untilMilliseconds != nil}
+  /// Clears the value of `untilMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearUntilMilliseconds() {self._untilMilliseconds = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _untilMilliseconds: Int64? = nil
+}
+
+nonisolated struct WireAlertHandling: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var alert: UInt64 = 0
+
+  var reason: String = String()
+
+  var kind: WireAlertHandling.OneOf_Kind? = nil
+
+  var acknowledge: Bool {
+    get {
+      if case .acknowledge(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .acknowledge(newValue)}
+  }
+
+  var muteSeconds: Int64 {
+    get {
+      if case .muteSeconds(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .muteSeconds(newValue)}
+  }
+
+  var reset: Bool {
+    get {
+      if case .reset(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .reset(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case acknowledge(Bool)
+    case muteSeconds(Int64)
+    case reset(Bool)
+
+  }
+
+  init() {}
 }
 
 nonisolated struct WireAlertReport: Sendable {
@@ -7095,6 +7195,14 @@ nonisolated struct WireAlertCommand: Sendable {
     set {kind = .dismissSecrets(newValue)}
   }
 
+  var handle: WireAlertHandling {
+    get {
+      if case .handle(let v)? = kind {return v}
+      return WireAlertHandling()
+    }
+    set {kind = .handle(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -7102,47 +7210,83 @@ nonisolated struct WireAlertCommand: Sendable {
     case report(WireAlertReport)
     case delivered(WireAlertDelivery)
     case dismissSecrets(Bool)
+    case handle(WireAlertHandling)
 
   }
 
   init() {}
 }
 
-nonisolated struct WireAlert: Sendable {
+nonisolated struct WireAlert: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: UInt64 = 0
+  var id: UInt64 {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
   var cause: WireAlertCause {
-    get {_cause ?? WireAlertCause()}
-    set {_cause = newValue}
+    get {_storage._cause ?? WireAlertCause()}
+    set {_uniqueStorage()._cause = newValue}
   }
   /// Returns true if `cause` has been explicitly set.
-  var hasCause: Bool {self._cause != nil}
+  var hasCause: Bool {_storage._cause != nil}
   /// Clears the value of `cause`. Subsequent reads from it will return its default value.
-  mutating func clearCause() {self._cause = nil}
+  mutating func clearCause() {_uniqueStorage()._cause = nil}
 
   var endedAtMilliseconds: Int64 {
-    get {_endedAtMilliseconds ?? 0}
-    set {_endedAtMilliseconds = newValue}
+    get {_storage._endedAtMilliseconds ?? 0}
+    set {_uniqueStorage()._endedAtMilliseconds = newValue}
   }
   /// Returns true if `endedAtMilliseconds` has been explicitly set.
-  var hasEndedAtMilliseconds: Bool {self._endedAtMilliseconds != nil}
+  var hasEndedAtMilliseconds: Bool {_storage._endedAtMilliseconds != nil}
   /// Clears the value of `endedAtMilliseconds`. Subsequent reads from it will return its default value.
-  mutating func clearEndedAtMilliseconds() {self._endedAtMilliseconds = nil}
+  mutating func clearEndedAtMilliseconds() {_uniqueStorage()._endedAtMilliseconds = nil}
 
-  var revision: UInt64 = 0
+  var revision: UInt64 {
+    get {_storage._revision}
+    set {_uniqueStorage()._revision = newValue}
+  }
 
-  var unsent: [String] = []
+  var unsent: [String] {
+    get {_storage._unsent}
+    set {_uniqueStorage()._unsent = newValue}
+  }
+
+  var acknowledged: WireAlertMark {
+    get {_storage._acknowledged ?? WireAlertMark()}
+    set {_uniqueStorage()._acknowledged = newValue}
+  }
+  /// Returns true if `acknowledged` has been explicitly set.
+  var hasAcknowledged: Bool {_storage._acknowledged != nil}
+  /// Clears the value of `acknowledged`. Subsequent reads from it will return its default value.
+  mutating func clearAcknowledged() {_uniqueStorage()._acknowledged = nil}
+
+  var muted: WireAlertMark {
+    get {_storage._muted ?? WireAlertMark()}
+    set {_uniqueStorage()._muted = newValue}
+  }
+  /// Returns true if `muted` has been explicitly set.
+  var hasMuted: Bool {_storage._muted != nil}
+  /// Clears the value of `muted`. Subsequent reads from it will return its default value.
+  mutating func clearMuted() {_uniqueStorage()._muted = nil}
+
+  var markedCause: WireAlertCause {
+    get {_storage._markedCause ?? WireAlertCause()}
+    set {_uniqueStorage()._markedCause = newValue}
+  }
+  /// Returns true if `markedCause` has been explicitly set.
+  var hasMarkedCause: Bool {_storage._markedCause != nil}
+  /// Clears the value of `markedCause`. Subsequent reads from it will return its default value.
+  mutating func clearMarkedCause() {_uniqueStorage()._markedCause = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _cause: WireAlertCause? = nil
-  fileprivate var _endedAtMilliseconds: Int64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireAlertState: Sendable {
@@ -7166,6 +7310,8 @@ nonisolated struct WireAlertState: Sendable {
   var failures: [WireAlertDelivery] = []
 
   var exposedSecrets: [UInt64] = []
+
+  var changedAt: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -23825,9 +23971,44 @@ nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
+nonisolated extension WireAlertObject: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertObject"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertObject, rhs: WireAlertObject) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireAlertCause: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertCause"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}severity\0\u{1}message\0\u{1}extent\0\u{3}since_milliseconds\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}severity\0\u{1}message\0\u{1}extent\0\u{3}since_milliseconds\0\u{1}object\0\u{1}machines\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -23840,6 +24021,8 @@ nonisolated extension WireAlertCause: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 3: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.extent) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.sinceMilliseconds) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._object) }()
+      case 7: try { try decoder.decodeRepeatedUInt64Field(value: &self.machines) }()
       default: break
       }
     }
@@ -23865,6 +24048,12 @@ nonisolated extension WireAlertCause: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.sinceMilliseconds != 0 {
       try visitor.visitSingularInt64Field(value: self.sinceMilliseconds, fieldNumber: 5)
     }
+    try { if let v = self._object {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    if !self.machines.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.machines, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -23874,6 +24063,136 @@ nonisolated extension WireAlertCause: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs._message != rhs._message {return false}
     if lhs.extent != rhs.extent {return false}
     if lhs.sinceMilliseconds != rhs.sinceMilliseconds {return false}
+    if lhs._object != rhs._object {return false}
+    if lhs.machines != rhs.machines {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertMark: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertMark"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}author\0\u{1}milliseconds\0\u{1}reason\0\u{3}until_milliseconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.author) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.milliseconds) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self._untilMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.author.isEmpty {
+      try visitor.visitSingularStringField(value: self.author, fieldNumber: 1)
+    }
+    if self.milliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.milliseconds, fieldNumber: 2)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 3)
+    }
+    try { if let v = self._untilMilliseconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertMark, rhs: WireAlertMark) -> Bool {
+    if lhs.author != rhs.author {return false}
+    if lhs.milliseconds != rhs.milliseconds {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs._untilMilliseconds != rhs._untilMilliseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertHandling: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertHandling"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alert\0\u{1}reason\0\u{1}acknowledge\0\u{3}mute_seconds\0\u{1}reset\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.alert) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .acknowledge(v)
+        }
+      }()
+      case 4: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .muteSeconds(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .reset(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.alert != 0 {
+      try visitor.visitSingularUInt64Field(value: self.alert, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    switch self.kind {
+    case .acknowledge?: try {
+      guard case .acknowledge(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .muteSeconds?: try {
+      guard case .muteSeconds(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    }()
+    case .reset?: try {
+      guard case .reset(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertHandling, rhs: WireAlertHandling) -> Bool {
+    if lhs.alert != rhs.alert {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.kind != rhs.kind {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -23960,7 +24279,7 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0\u{3}dismiss_secrets\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0\u{3}dismiss_secrets\0\u{1}handle\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24015,6 +24334,19 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.kind = .dismissSecrets(v)
         }
       }()
+      case 5: try {
+        var v: WireAlertHandling?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .handle(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .handle(v)
+        }
+      }()
       default: break
       }
     }
@@ -24042,6 +24374,10 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .dismissSecrets(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
     }()
+    case .handle?: try {
+      guard case .handle(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -24056,53 +24392,118 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireAlert: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Alert"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}cause\0\u{3}ended_at_milliseconds\0\u{1}revision\0\u{1}unsent\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}cause\0\u{3}ended_at_milliseconds\0\u{1}revision\0\u{1}unsent\0\u{1}acknowledged\0\u{1}muted\0\u{3}marked_cause\0")
+
+  fileprivate class _StorageClass {
+    var _id: UInt64 = 0
+    var _cause: WireAlertCause? = nil
+    var _endedAtMilliseconds: Int64? = nil
+    var _revision: UInt64 = 0
+    var _unsent: [String] = []
+    var _acknowledged: WireAlertMark? = nil
+    var _muted: WireAlertMark? = nil
+    var _markedCause: WireAlertCause? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _cause = source._cause
+      _endedAtMilliseconds = source._endedAtMilliseconds
+      _revision = source._revision
+      _unsent = source._unsent
+      _acknowledged = source._acknowledged
+      _muted = source._muted
+      _markedCause = source._markedCause
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self._endedAtMilliseconds) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unsent) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._endedAtMilliseconds) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._revision) }()
+        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._unsent) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._acknowledged) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._muted) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._markedCause) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.id != 0 {
-      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
-    }
-    try { if let v = self._cause {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._endedAtMilliseconds {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
-    } }()
-    if self.revision != 0 {
-      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 4)
-    }
-    if !self.unsent.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.unsent, fieldNumber: 5)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._id != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._cause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._endedAtMilliseconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+      } }()
+      if _storage._revision != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._revision, fieldNumber: 4)
+      }
+      if !_storage._unsent.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._unsent, fieldNumber: 5)
+      }
+      try { if let v = _storage._acknowledged {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._muted {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._markedCause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireAlert, rhs: WireAlert) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs._cause != rhs._cause {return false}
-    if lhs._endedAtMilliseconds != rhs._endedAtMilliseconds {return false}
-    if lhs.revision != rhs.revision {return false}
-    if lhs.unsent != rhs.unsent {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._cause != rhs_storage._cause {return false}
+        if _storage._endedAtMilliseconds != rhs_storage._endedAtMilliseconds {return false}
+        if _storage._revision != rhs_storage._revision {return false}
+        if _storage._unsent != rhs_storage._unsent {return false}
+        if _storage._acknowledged != rhs_storage._acknowledged {return false}
+        if _storage._muted != rhs_storage._muted {return false}
+        if _storage._markedCause != rhs_storage._markedCause {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24110,7 +24511,7 @@ nonisolated extension WireAlert: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0\u{3}changed_at\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24123,6 +24524,7 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
       case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.exposedSecrets) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
       default: break
       }
     }
@@ -24148,6 +24550,9 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.exposedSecrets.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.exposedSecrets, fieldNumber: 5)
     }
+    if self.changedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24157,6 +24562,7 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.revision != rhs.revision {return false}
     if lhs.failures != rhs.failures {return false}
     if lhs.exposedSecrets != rhs.exposedSecrets {return false}
+    if lhs.changedAt != rhs.changedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

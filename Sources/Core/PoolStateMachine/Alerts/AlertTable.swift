@@ -13,11 +13,17 @@ package struct AlertTable: Hashable, Sendable {
     package private(set) var failures: [AlertWay: Message] = [:]
     /// The digests of the secrets that the pool had at the last removal of a server, sorted. See `PoolSecrets`. No answer may show them.
     package internal(set) var exposedSecrets: [UInt64] = []
+    /// The index of the last command that has changed the list or its delivery.
+    package private(set) var changedAt = LogIndex.zero
 
     package init() {}
 
     /// Restores the table from a state snapshot.
-    package init(settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message], exposedSecrets: [UInt64] = []) {
+    package init(
+        settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message], exposedSecrets: [UInt64] = [],
+        changedAt: LogIndex = .zero
+    ) {
+        self.changedAt = changedAt
         self.settings = settings
         self.all = all
         self.revision = revision
@@ -26,6 +32,9 @@ package struct AlertTable: Hashable, Sendable {
     }
 
     package var open: [Alert] { all.filter(\.isOpen) }
+
+    /// The cause of the open alert with this subject.
+    func listed(_ subject: String) -> AlertCause? { all.first { $0.isOpen && $0.cause.subject == subject }?.cause }
 
     /// The alerts that this way has yet to carry, the oldest change first.
     package func unsent(by way: AlertWay) -> [Alert] { all.filter { $0.unsent.contains(way) } }
@@ -43,11 +52,14 @@ package struct AlertTable: Hashable, Sendable {
 
     /// - Parameter pool: the name of the pool, for events.
     mutating func carryOut(_ command: AlertCommand, pool: String, _ context: inout ApplyContext) throws(Refused) -> CommandResult {
+        let former = self
         switch command {
+        case .handle(let id, let handling): try handle(id, handling, pool, &context)
         case .configure(let change): try configure(change, pool, &context)
         case .report(let present, let gone):
             for subject in gone { end(subject, pool, &context) }
             for cause in present { raise(cause, pool, &context) }
+            endMutes(pool, &context)
         case .delivered(let way, let through, let failure):
             guard settings.ways.contains(way) else { break }
             for position in all.indices where all[position].revision <= through { all[position].unsent.removeAll { $0 == way } }
@@ -57,6 +69,7 @@ package struct AlertTable: Hashable, Sendable {
             context.note(.pool, pool, .settingChanged, .exposedSecretsDismissed)
         }
         all.removeAll { $0.isNotice && $0.unsent.isEmpty }
+        if self != former { changedAt = context.index }
         return .none
     }
 
@@ -76,43 +89,100 @@ package struct AlertTable: Hashable, Sendable {
         for way in changed { failures[way] = nil }
         // A new recipient learns of all open alerts. Their new revision keeps a delivery to the former one from counting.
         for alert in all {
-            let unsent = settings.ways.filter { alert.unsent.contains($0) || alert.isOpen && changed.contains($0) }
+            let unsent = settings.ways.filter { alert.unsent.contains($0) || alert.isOpen && !alert.isQuiet && changed.contains($0) }
             store(alert, unsent: unsent)
         }
         context.note(.pool, pool, .settingChanged, .alertSettingsChanged(ways: settings.ways))
     }
 
     private mutating func raise(_ reported: AlertCause, _ pool: String, _ context: inout ApplyContext) {
-        var cause = reported
-        guard let position = all.firstIndex(where: { $0.isOpen && $0.cause.subject == cause.subject }) else {
-            guard all.count(where: \.isOpen) < Alert.mostOpen else { return }
-            cause.since = min(cause.since, context.time)
-            store(Alert(id: revision + 1, cause: cause, revision: 0), unsent: settings.ways)
-            return context.note(.pool, pool, .alertOpened, cause.message)
+        guard let position = all.firstIndex(where: { $0.isOpen && $0.cause.subject == reported.subject }) else {
+            return begin(reported, pool, &context)
         }
-        let former = all[position].cause
-        let isOtherKind = cause.message.code != former.message.code || cause.severity != former.severity
-        (cause.since, cause.extent) = (former.since, isOtherKind ? cause.extent : max(cause.extent, former.extent))
-        all[position].cause = cause
-        guard isOtherKind || cause.extent > former.extent else { return }
-        store(all[position], unsent: settings.ways)
-        context.note(.pool, pool, .alertChanged, cause.message)
+        var alert = all[position]
+        let former = alert.cause
+        let isOtherKind = reported.message.code != former.message.code || reported.severity != former.severity
+        alert.cause = reported
+        alert.cause.since = former.since
+        if !isOtherKind { alert.cause.extent = max(reported.extent, former.extent) }
+        let outgrowsMarks = alert.markedCause.map { reported.isWorse(than: $0) } ?? false
+        if outgrowsMarks { alert.removeMarks() }
+        all[position] = alert
+        guard isOtherKind || outgrowsMarks || reported.isWorse(than: former) else { return }
+        announce(alert)
+        if reported.severity != .advice { context.note(.pool, pool, .alertChanged, reported.message) }
+    }
+
+    private mutating func begin(_ cause: AlertCause, _ pool: String, _ context: inout ApplyContext) {
+        guard all.count(where: \.isOpen) < Alert.mostOpen else { return }
+        var alert = Alert(id: revision + 1, cause: cause, revision: 0)
+        alert.cause.since = min(cause.since, context.time)
+        // People mute a cause that comes and goes, so the mute passes to its next alert.
+        if let position = all.lastIndex(where: { $0.cause.subject == cause.subject }), let marked = all[position].markedCause {
+            if let mute = all[position].muted, !mute.hasEnded(at: context.proposedAt), !cause.isWorse(than: marked) {
+                alert.muted = mute
+                alert.markedCause = marked
+            }
+            all[position].markedCause = nil
+        }
+        announce(alert)
+        if cause.severity != .advice { context.note(.pool, pool, .alertOpened, cause.message) }
     }
 
     private mutating func end(_ subject: String, _ pool: String, _ context: inout ApplyContext) {
         guard var alert = all.first(where: { $0.isOpen && $0.cause.subject == subject }) else { return }
         alert.endedAt = max(context.time, alert.cause.since)
-        store(alert, unsent: settings.ways)
-        context.note(.pool, pool, .alertEnded, .alertIsOver(alert: alert.id, kind: alert.cause.message.code))
+        if alert.cause.machines.count > Alert.mostMachinesOfEnded { alert.cause.machines = [] }
+        if alert.muted == nil { alert.markedCause = nil }
+        let isAdvice = alert.cause.severity == .advice
+        // A receiver that got the beginning needs the end, also during a mute.
+        let beganMuted = alert.muted.map { $0.time < alert.cause.since } ?? false
+        store(alert, unsent: isAdvice || beganMuted ? [] : settings.ways)
+        if !isAdvice { context.note(.pool, pool, .alertEnded, .alertIsOver(alert: alert.id, kind: alert.cause.message.code)) }
         limitEnded()
     }
 
-    private mutating func limitEnded() {
-        guard all.count(where: { !$0.isOpen }) > Alert.mostEnded,
-            let oldest = all.firstIndex(where: { !$0.isOpen && $0.unsent.isEmpty }) ?? all.firstIndex(where: { !$0.isOpen })
-        else { return }
-        all.remove(at: oldest)
+    private mutating func handle(_ id: UInt64, _ handling: AlertHandling, _ pool: String, _ context: inout ApplyContext) throws(Refused) {
+        guard let position = all.firstIndex(where: { $0.isOpen && $0.id == id }) else { throw Refused(.alertNotFound, .alertNotOpen) }
+        try handling.check()
+        var alert = all[position]
+        let wasMuted = alert.muted != nil
+        let author = context.account == nil ? context.principal.kind.rawValue : context.principal.name
+        // The pool's own time may be far ahead. A mute would then last too long.
+        let now = context.proposedAt
+        alert.markedCause = alert.cause
+        switch handling {
+        case .acknowledge(let reason):
+            alert.acknowledged = AlertMark(author: author, time: now, reason: reason)
+            context.note(.pool, pool, .alertHandled, .alertAcknowledged(alert: id, reason: reason))
+        case .mute(let seconds, let reason):
+            alert.muted = AlertMark(author: author, time: now, reason: reason, until: now + .seconds(seconds))
+            alert.unsent = []
+            context.note(.pool, pool, .alertHandled, .alertMuted(alert: id, seconds: seconds, reason: reason))
+        case .reset:
+            alert.removeMarks()
+            context.note(.pool, pool, .alertHandled, .alertWasReset(alert: id))
+        }
+        all[position] = alert
+        if wasMuted, alert.muted == nil { announce(alert) }
     }
+
+    private mutating func endMutes(_ pool: String, _ context: inout ApplyContext) {
+        for var alert in open where alert.muted?.hasEnded(at: context.proposedAt) == true {
+            alert.muted = nil
+            if alert.acknowledged == nil { alert.markedCause = nil }
+            announce(alert)
+            context.note(.pool, pool, .alertHandled, .alertMuteEnded(alert: alert.id))
+        }
+    }
+
+    private mutating func limitEnded() {
+        guard all.count(where: { !$0.isOpen }) > Alert.mostEnded else { return }
+        let needless = all.firstIndex { !$0.isOpen && $0.unsent.isEmpty && $0.markedCause == nil }
+        if let oldest = needless ?? all.firstIndex(where: { !$0.isOpen }) { all.remove(at: oldest) }
+    }
+
+    private mutating func announce(_ alert: Alert) { store(alert, unsent: alert.isQuiet ? [] : settings.ways) }
 
     /// Stores an alert under the next revision.
     private mutating func store(_ alert: Alert, unsent: [AlertWay]) {
@@ -124,9 +194,44 @@ package struct AlertTable: Hashable, Sendable {
     }
 }
 
+extension Alert {
+    fileprivate var isQuiet: Bool { cause.severity == .advice || muted != nil }
+
+    fileprivate mutating func removeMarks() {
+        acknowledged = nil
+        muted = nil
+        markedCause = nil
+    }
+}
+
 extension PoolView {
-    /// The open alerts and the newest ended ones, by revision. Nil for a reader of a part of the pool, because alerts name any object.
-    package var alerts: [Alert]? { isComplete ? state.alerts.all.filter { !$0.isNotice } : nil }
+    /// The open alerts by revision, with or without the newest ended ones.
+    package func alerts(withEnded: Bool = false) -> [Alert] {
+        let listed = state.alerts.all.filter { $0.isOpen || withEnded && !$0.isNotice }
+        return isComplete ? listed : listed.compactMap(ownPart)
+    }
+
+    /// The number of open alerts that are more than advice.
+    package var troubleCount: Int {
+        state.alerts.open.count { alert in
+            alert.cause.severity != .advice && (isComplete || alert.cause.machines.contains { storedMachine($0) != nil })
+        }
+    }
+
+    package var alertsChangedAt: LogIndex { state.alerts.changedAt }
+
+    /// The alert for a reader of a part of the pool. The stored message and the marks can name any object, so none of them is shown.
+    private func ownPart(of alert: Alert) -> Alert? {
+        let cause = alert.cause
+        let own = MachineGroup(cause.machines.compactMap(storedMachine))
+        guard !own.isEmpty else { return nil }
+        let root = cause.object.flatMap { $0.kind == .server || $0.kind == .repository ? $0 : nil }
+        let message = Message.alertOfOwnMachines(
+            kind: root?.kind.rawValue ?? cause.subject, name: root?.name, vms: own.names, vm: own.first?.name)
+        let shown = AlertCause(
+            cause.subject, cause.severity, message, since: cause.since, object: root ?? own.soleObject, machines: own.numbers)
+        return Alert(id: alert.id, cause: shown, endedAt: alert.endedAt, revision: alert.revision)
+    }
 
     /// The cause for each way whose last delivery failed.
     package var alertFailures: [AlertWay: Message] { isComplete ? state.alerts.failures : [:] }

@@ -6,10 +6,16 @@ package struct AlertFinding: Hashable, Sendable {
     /// Nil for a cause that only follows from another alert. It keeps its own alert open, but neither opens nor changes it.
     package let hold: Duration?
 
-    package init(_ subject: String, _ severity: AlertSeverity, _ message: Message, extent: Int = 1, hold: Duration?) {
-        cause = AlertCause(subject, severity, message, extent: extent)
+    package init(
+        _ subject: String, _ severity: AlertSeverity, _ message: Message, extent: Int = 1, object: AlertObject? = nil,
+        machines: [VirtualMachineID] = [], hold: Duration?
+    ) {
+        cause = AlertCause(subject, severity, message, extent: extent, object: object, machines: machines)
         self.hold = hold
     }
+
+    /// The finding about a subject whose state is unknown now.
+    static func unchanged(_ subject: String) -> AlertFinding { AlertFinding(subject, .warning, .empty, hold: nil) }
 }
 
 /// Compares the present causes with the open alerts, and reports the differences that last.
@@ -22,7 +28,7 @@ package struct AlertWatch: Sendable {
     package static let relapseHold = Duration.seconds(300)
 
     /// The start of each difference between a finding and the list.
-    private var differing: [String: (instant: MonotonicInstant, time: PoolTime)] = [:]
+    private var differing: [String: (instant: MonotonicInstant, time: PoolTime, known: AlertCause?)] = [:]
     /// The time since which the cause of an open alert has been gone.
     private var missing: [String: MonotonicInstant] = [:]
 
@@ -39,16 +45,23 @@ package struct AlertWatch: Sendable {
         let (wereDiffering, wereMissing) = (differing, missing)
         (differing, missing) = ([:], [:])
         var present: [AlertCause] = []
+        // One entry of the log has room for the largest cause, but not for many of that size.
+        var machinesLeft = PoolLimits.machines
         for finding in findings {
             var cause = finding.cause
             let known = listed[cause.subject]
-            guard let hold = finding.hold, known?.message != cause.message || known?.severity != cause.severity,
+            guard let hold = finding.hold,
+                known?.message != cause.message || known?.severity != cause.severity || known?.machines != cause.machines,
                 known != nil || open.count < Alert.mostOpen
             else { continue }
-            let start = wereDiffering[cause.subject] ?? (now, time)
+            var start = wereDiffering[cause.subject] ?? (instant: now, time: time, known: known)
+            // A cause that changes all the time is written once in each hold time.
+            if start.known != known { start = (instant: now, time: time, known: known) }
             differing[cause.subject] = start
             cause.since = start.time
-            if now - start.instant >= hold { present.append(cause) }
+            guard now - start.instant >= hold, machinesLeft >= 0 else { continue }
+            machinesLeft -= cause.machines.count
+            present.append(cause)
         }
         var gone: [String] = []
         let found = Set(findings.map(\.cause.subject))
@@ -58,9 +71,12 @@ package struct AlertWatch: Sendable {
             let isRelapse = alerts.contains { former in
                 former.cause.subject == cause.subject && former.endedAt.map { $0 + Self.relapseHold > cause.since } ?? false
             }
-            if now - start >= (isRelapse ? Self.relapseHold : Self.endHold) { gone.append(cause.subject) }
+            let hold = isRelapse ? Self.relapseHold : Self.endHold
+            if cause.severity == .advice || now - start >= hold { gone.append(cause.subject) }
         }
-        guard !present.isEmpty || !gone.isEmpty else { return nil }
+        // Each report ends the mutes that have run out.
+        let hasEndedMute = alerts.contains { $0.isOpen && $0.muted?.hasEnded(at: time) == true }
+        guard !present.isEmpty || !gone.isEmpty || hasEndedMute else { return nil }
         return .report(present: Array(present.prefix(Alert.mostInReport)), gone: Array(gone.prefix(Alert.mostInReport)))
     }
 }

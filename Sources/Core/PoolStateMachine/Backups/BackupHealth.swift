@@ -18,6 +18,13 @@ extension PoolState {
         machines.stored.filter(visibility.sees).map(\.machine).filter { !restores.isTemporary($0.id) }
     }
 
+    func machinesWithoutBackupPlan(seenBy visibility: Visibility) -> [StoredMachine] {
+        let plans = backups.plans.values.map(\.definition).filter(\.isOn)
+        return machines.stored.filter { stored in
+            visibility.sees(stored) && !plans.contains { $0.selects(stored.machine) } && !restores.isTemporary(stored.machine.id)
+        }
+    }
+
     /// One for each target that has backups of the machine, or should have them.
     fileprivate func standings(of machine: VirtualMachine, at time: PoolTime) -> [BackupStanding] {
         let (plans, results) = (backups.plans(of: machine), backups.results(of: machine.id))
@@ -56,27 +63,28 @@ extension PoolState {
     }
 
     /// The causes of alerts about backups. A dead target hits all machines at once, so each kind has one alert for all of them.
-    func backupFindings(at time: PoolTime) -> [AlertFinding] {
+    func backupFindings(_ roots: AlertRoots, at time: PoolTime) -> [AlertFinding] {
         guard !backups.targets.isEmpty else { return [] }
-        let all = machinesToBackUp().map { (name: $0.name, standings: standings(of: $0, at: time)) }
-        func finding(_ subject: String, _ isHit: (BackupStanding) -> Bool, _ message: (Int, [VirtualMachineName], Int) -> Message)
+        let all = machinesToBackUp().map { (id: $0.id, standings: standings(of: $0, at: time)) }
+        func finding(_ subject: String, _ isHit: (BackupStanding) -> Bool, _ message: (Int, Message) -> Message)
             -> AlertFinding?
         {
-            let names = all.filter { $0.standings.contains(where: isHit) }.map(\.name).sorted()
-            guard !names.isEmpty else { return nil }
-            let text = message(names.count, Array(names.prefix(8)), max(0, names.count - 8))
-            return AlertFinding(subject, .warning, text, extent: names.count, hold: .seconds(10))
+            let hit = all.filter { $0.standings.contains(where: isHit) }.compactMap { machines.stored($0.id) }
+            let group = roots.unexplained(hit, in: subject)
+            return group.finding(subject, .warning, message(group.count, group.names), hold: .seconds(10))
         }
         let ofMachines = [
-            finding("backups", \.isOverdue) { .alertBackupsOld(count: $0, vms: $1, rest: $2) },
+            finding("backups", \.isOverdue) { .alertBackupsOld(count: $0, vms: $1) },
             finding("backup-tracking", { $0.result?.good?.reading == .trackingWrong }) {
-                .alertBackupTracking(count: $0, vms: $1, rest: $2)
+                .alertBackupTracking(count: $0, vms: $1)
             },
         ]
         let ofTargets = backups.targetsInOrder.map { target -> AlertFinding? in
             guard let cause = fault(of: target) else { return nil }
             let message = Message.alertBackupTargetFails(name: target.name, cause: cause.withoutTargetDetail)
-            return AlertFinding("backup-target/\(target.name.text.suffix(50))", .warning, message, hold: .seconds(10))
+            return AlertFinding(
+                "backup-target/\(target.name.text.suffix(50))", .warning, message, object: AlertObject(.target, target.name.text),
+                hold: .seconds(10))
         }
         return (ofMachines + ofTargets + [emptyPlansFinding]).compactMap(\.self)
     }
@@ -129,10 +137,5 @@ extension PoolView {
     }
 
     /// The number of visible machines that no plan backs up by itself.
-    package var machinesWithoutBackupPlan: Int {
-        let plans = state.backups.plans.values.map(\.definition).filter(\.isOn)
-        return state.machines.stored.count { stored in
-            visibility.sees(stored) && !plans.contains { $0.selects(stored.machine) } && !state.restores.isTemporary(stored.machine.id)
-        }
-    }
+    package var machinesWithoutBackupPlan: Int { state.machinesWithoutBackupPlan(seenBy: visibility).count }
 }

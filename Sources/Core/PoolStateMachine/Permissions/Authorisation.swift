@@ -109,6 +109,7 @@ enum Authorisation {
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
         case .alerts(.configure), .alerts(.dismissSecrets): .administer
+        case .alerts(.handle): .manage
         case .alerts(.report), .alerts(.delivered): nil
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own

@@ -159,17 +159,15 @@ enum RestoreSteps {
 extension AlertCauses {
     /// All machines whose last restore test has failed share one alert. It ignores machines that no plan tests, because no later test
     /// would end it.
-    static func failedRestoreTests(in state: PoolState) -> AlertFinding? {
+    static func failedRestoreTests(_ roots: AlertRoots) -> AlertFinding? {
+        let state = roots.state
         let pool = PoolView(state, seenBy: .everything)
-        let failed = state.restores.tests.values.compactMap { test -> (name: VirtualMachineName, cause: Message)? in
-            guard let cause = test.failure, let machine = state.machines[test.machine], pool.plannedProbe(of: machine) != nil else {
-                return nil
-            }
-            return (machine.name, cause)
-        }.sorted { $0.name < $1.name }
-        guard let first = failed.first else { return nil }
-        let message = Message.alertRestoreTestFailed(
-            count: failed.count, vms: failed.prefix(8).map(\.name), rest: max(0, failed.count - 8), vm: first.name, cause: first.cause)
-        return AlertFinding("restore-tests", .warning, message, extent: failed.count, hold: .zero)
+        let tests = state.restores.tests.values.filter { $0.failure != nil }
+        let failed = tests.compactMap { state.machines.stored($0.machine) }.filter { pool.plannedProbe(of: $0.machine) != nil }
+        let group = roots.unexplained(failed, in: "restore-tests")
+        guard let first = group.first else { return nil }
+        let cause = tests.first { $0.machine == first.id }?.failure
+        let message = Message.alertRestoreTestFailed(count: group.count, vms: group.names, vm: first.name, cause: cause)
+        return group.finding("restore-tests", .warning, message, hold: .zero)
     }
 }

@@ -22,6 +22,14 @@ extension PoolView {
         directory[server.id].hasMaster ? state.protection.obstacleToRestart(from: server) : nil
     }
 
-    /// The number of the protected machines on a server that the reader sees.
+    /// The number of the protected machines on a server that the reader sees. It includes those that wait for their disks.
     package func countProtected(on server: ServerID) -> Int { state.protectedMachines(on: server).count { storedMachine($0) != nil } }
+
+    /// The number of the protected machines on a server that the reader sees, and that have their disks.
+    package func countSafe(on server: ServerID) -> Int {
+        let reachesAll = state.servers[server].map(state.reachesEverything) ?? true
+        return state.protectedMachines(on: server).compactMap(storedMachine).count {
+            reachesAll || awaitedRepositories(of: $0.machine).isEmpty
+        }
+    }
 }

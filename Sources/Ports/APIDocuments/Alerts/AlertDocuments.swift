@@ -1,4 +1,81 @@
-import PoolModel
+package import PoolModel
+
+package struct AlertObjectDocument: APIObject {
+    package var kind: String
+    package var name: String
+
+    package static let schema = SchemaNotes(
+        "AlertObject", "The object that has the fault.",
+        [
+            Field("kind", .words(AlertObject.Kind.allCases.map(\.rawValue)), "The kind of the object. A `target` is a backup target."),
+            Field("name", "Its name."),
+        ])
+
+    package init(_ object: AlertObject) {
+        kind = object.kind.rawValue
+        name = object.name
+    }
+}
+
+package struct AlertMarkDocument: APIObject {
+    package var by: String
+    package var at: APITime
+    package var until: APITime?
+    package var reason: String
+
+    package static let schema = SchemaNotes(
+        "AlertMark", "An acknowledgement or a mute. It ends when the alert gets more severe, or affects further objects.",
+        [
+            Field("by", "The name of the account, or `root`."),
+            Field("at", .time, "The time of the request."),
+            Field("until", .time, "The end of a mute. Absent for an acknowledgement."),
+            Field("reason", "The reason that was given. It can be empty for an acknowledgement."),
+        ])
+
+    package init(_ mark: AlertMark) {
+        by = mark.author
+        at = APITime(milliseconds: mark.time.milliseconds)
+        until = mark.until.map { APITime(milliseconds: $0.milliseconds) }
+        reason = mark.reason
+    }
+}
+
+package struct AcknowledgeAlertRequest: APIObject {
+    package var reason: String?
+
+    package static let schema = SchemaNotes(
+        "AcknowledgeAlert", "The note that somebody works on an alert.", [Field("reason", .reason, "One line of at most 256 bytes.")])
+
+    package init(reason: String?) { self.reason = reason }
+}
+
+package struct MuteAlertRequest: APIObject {
+    package var seconds: Int
+    package var reason: String
+
+    package static let schema = SchemaNotes(
+        "MuteAlert", "A time without messages about an alert.",
+        [
+            Field("seconds", .whole(AlertMark.muteSeconds), "The length of the mute."),
+            Field("reason", .reason, "One line of 1 to 256 bytes."),
+        ])
+
+    package init(seconds: Int, reason: String) {
+        self.seconds = seconds
+        self.reason = reason
+    }
+}
+
+extension AlertCause {
+    /// The message for people. The state has only the code of a failed check, and this adds the words of `ovm doctor`.
+    package var explained: Message {
+        guard message.code == Message.alertCheckFails.code, case .text(let code)? = message["check"],
+            let fault = ServerFault(rawValue: code)
+        else { return message }
+        let words = Message.alertCheckFails(cause: fault.cause, fix: fault.remedy)
+        return Message(code: message.code, arguments: message.arguments + words.arguments)
+    }
+}
 
 package struct AlertDocument: APIObject {
     package var id: UInt64
@@ -11,6 +88,13 @@ package struct AlertDocument: APIObject {
     package var since: APITime
     package var endedAt: APITime?
     package var unsent: [String]
+    package var object: AlertObjectDocument?
+    package var machines: [String] = []
+    package var machineCount = 0
+    package var acknowledged: AlertMarkDocument?
+    package var muted: AlertMarkDocument?
+
+    package static let mostMachines = 100
 
     package static let schema = SchemaNotes(
         "Alert", "A condition that needs an operator.",
@@ -19,7 +103,7 @@ package struct AlertDocument: APIObject {
             Field("subject", "Names the cause, for example `server/3`. A subject has at most one open alert."),
             Field(
                 "severity", .words(AlertSeverity.allCases.map(\.rawValue)),
-                "`critical` if machines are down or out of reach, or will be soon."),
+                "`critical` if machines are down or out of reach, or will be soon. The pool sends no message about `advice`."),
             Field("code", "The kind of the alert, as a stable word such as `alert-server-fenced`."),
             Field("arguments", "The values in `message`, by name."),
             Field("message", "The facts, in sentences."),
@@ -29,6 +113,11 @@ package struct AlertDocument: APIObject {
             Field(
                 "unsent", .words(AlertWay.allCases.map(\.rawValue)),
                 "The ways by which the newest change of the alert has not been sent yet."),
+            Field("object", "The root of the trouble. Absent if that is not one object."),
+            Field("machines", "The names of the affected machines that you see, at most \(mostMachines)."),
+            Field("machineCount", "The number of the affected machines that you see."),
+            Field("acknowledged", "Present if somebody has acknowledged the alert, and you see the whole pool."),
+            Field("muted", "Present if somebody has muted the alert, and you see the whole pool."),
         ])
 
     package init(
@@ -74,15 +163,18 @@ package struct AlertWayDocument: APIObject {
 package struct AlertListDocument: APIObject {
     package var alerts: [AlertDocument]
     package var ways: [AlertWayDocument]
+    package var mayHandle: Bool
 
     package static let schema = SchemaNotes(
         "AlertList", "The pool's alerts.",
         [
-            Field("alerts", "The open alerts, the critical ones first, then the oldest first. Ended alerts follow, the newest first."),
-            Field("ways", "The ways that are switched on. Empty if the pool sends no alerts."),
+            Field("alerts", "The open alerts by severity, servers and repositories first. Ended alerts follow, the newest first."),
+            Field("ways", "The ways that are switched on. Empty if the pool sends no alerts, or if you see only a part of it."),
+            Field("mayHandle", "Whether you may acknowledge, mute and reset alerts."),
         ])
 
-    package init(alerts: [AlertDocument], ways: [AlertWayDocument]) {
+    package init(alerts: [AlertDocument], ways: [AlertWayDocument], mayHandle: Bool) {
+        self.mayHandle = mayHandle
         self.alerts = alerts
         self.ways = ways
     }

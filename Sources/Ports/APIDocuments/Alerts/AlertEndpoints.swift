@@ -4,10 +4,32 @@ package enum AlertAPI {
         Endpoint(
             .get, "/v1/alerts", for: .viewer, "The open alerts, and the state of their delivery.",
             """
-            For accounts that see the whole pool. There is one alert for each cause. A server that has lost the majority adds its own \
-            alert, with the `id` 0; read it with `consistency=stale`.
+            There is one alert for each cause. An account that sees a part of the pool gets the alerts of its machines. A server that \
+            has lost the majority adds its own alert, with the `id` 0; read it with `consistency=stale`.
             """,
             query: [APIParameter("all", .flag, "true adds the newest 128 alerts that are over")], problems: [.forbidden])
+    }
+
+    package static var acknowledgeAlert: Endpoint<AcknowledgeAlertRequest, AlertDocument> {
+        Endpoint(
+            .post, "/v1/alerts/{id}/acknowledge", for: .manager, "Notes for everybody that somebody works on an open alert.",
+            "For managers. The pool still sends each change of the alert. The note ends when the alert gets worse.", problems: [.notFound])
+    }
+
+    package static var muteAlert: Endpoint<MuteAlertRequest, AlertDocument> {
+        Endpoint(
+            .post, "/v1/alerts/{id}/mute", for: .manager, "Stops the messages about an open alert for a time.",
+            """
+            For managers. The mute also holds if the cause goes and comes back. The pool sends the alert again when the time has run \
+            out, or when the alert gets worse.
+            """,
+            problems: [.notFound])
+    }
+
+    package static var resetAlert: Endpoint<NoBody, AlertDocument> {
+        Endpoint(
+            .post, "/v1/alerts/{id}/reset", for: .manager, "Takes back the acknowledgement and the mute of an open alert.",
+            "For managers. The pool sends an alert again that was muted.", problems: [.notFound])
     }
 
     package static var showAlertSettings: Endpoint<NoBody, AlertSettingsDocument> {

@@ -14,6 +14,7 @@ package struct MachineDocument: PageElement {
     package var description: String?
     package var bootedAt: APITime?
     package var bootOrder: String?
+    package var waitsForDisks: Bool?
     package var hasNextStart: Bool?
     package var nextStart: NextStartDocument?
     package var tags: [String: String]?
@@ -70,6 +71,7 @@ package struct MachineDocument: PageElement {
             Field("description", "A text for people; absent if there is none. Only in the answer about a single machine."),
             Field("bootedAt", "The time at which its guest began to run. A migration and a suspend keep it. Absent while it is off."),
             Field("bootOrder", "The letters of the boot devices, if the vm.cfg names them. Only in the answer about a single machine."),
+            Field("waitsForDisks", "True while the repository of one of its disks is lost; absent otherwise."),
             Field("hasNextStart", "True while a change is saved for its next start; absent otherwise."),
             Field("nextStart", "The values after the saved change. Only in the answer about a single machine."),
             Field("tags", "Its first 16 tags by key, with the first 64 characters of each value. Absent if it has none, or more than 256."),

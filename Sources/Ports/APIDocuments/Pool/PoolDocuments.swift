@@ -55,10 +55,10 @@ package struct PoolDocument: APIObject {
     package var machines: MachineCountsDocument
     package var highAvailability: AvailabilityDocument?
     package var openAlerts: Int?
+    package var alertsChangedAt: UInt64?
     package var machinesWithoutBackupPlan: Int?
     package var capacity: ResourcesDocument
     package var free: ResourcesDocument
-    package var blockedReasons: [String]?
 
     package static let schema = SchemaNotes(
         "Pool", "The pool as a whole.",
@@ -74,21 +74,15 @@ package struct PoolDocument: APIObject {
             Field("machines", "The numbers of its virtual machines."),
             Field("highAvailability", "The protection of virtual machines against the failure of a server."),
             Field("machinesWithoutBackupPlan", "The number of your virtual machines that no plan backs up. Absent before data format 4."),
-            Field("openAlerts", "The number of open alerts. Absent for an account that sees only a part of the pool."),
+            Field("openAlerts", "The number of open alerts that you see, without advice."),
+            Field("alertsChangedAt", "The log index of the last change of the alerts. Read their list again when it changes."),
             Field("capacity", "The resources of all active servers together."),
             Field("free", "The free part of the capacity."),
-            Field(
-                "blockedReasons",
-                """
-                The servers that need an operator, with the reason and what to do, ordered by name: their agents wait, or they are \
-                unreachable. The failed checks of the servers follow. Absent if there are none.
-                """),
         ])
 
     package init(
         id: String, name: String, authority: String, formatVersion: Int, time: APITime, settings: PoolSettingsDocument,
-        servers: ServerCountsDocument, machines: MachineCountsDocument, capacity: ResourcesDocument, free: ResourcesDocument,
-        blockedReasons: [String]? = nil
+        servers: ServerCountsDocument, machines: MachineCountsDocument, capacity: ResourcesDocument, free: ResourcesDocument
     ) {
         self.id = id
         self.name = name
@@ -100,7 +94,6 @@ package struct PoolDocument: APIObject {
         self.machines = machines
         self.capacity = capacity
         self.free = free
-        self.blockedReasons = blockedReasons
     }
 }
 

@@ -26,7 +26,7 @@ package struct RepositoryDocument: PageElement {
             Field("kind", .repositoryKind, "The kind of the storage."),
             Field("location", "The absolute path of a folder, or `GROUP/POOL` of a thin pool. It is the same on all servers."),
             Field("identity", .uuid, "The identifier that the storage carries itself."),
-            Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if no server sees it."),
+            Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if it answers no server."),
             Field("task", "The task that prepares the repository; absent if it is prepared."),
             Field("capacityMiB", "The size of the storage; absent if no server sees the repository."),
             Field("freeMiB", "The free space; absent if no server sees the repository."),

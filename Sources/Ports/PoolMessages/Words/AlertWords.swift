@@ -3,8 +3,9 @@ import PoolModel
 /// The words of alerts. The first sentence of an alert is the subject of its mail.
 enum AlertWords {
     static let all: [Message: String] = [
+        .alertAcknowledged: "Alert {alert} was acknowledged.{reason? The reason: {reason}}",
         .alertAddressInvalid: "A mail address is not valid. => Write each address like ops@example.org, without a name and without spaces.",
-        .alertAgentBlocked: "The agent of server {server} waits for an operator. {reason}",
+        .alertAgentBlocked: "The agent of server {server} waits for an operator.{effects} {reason}",
         .alertAgentCrashed: """
         The agent of server {server} has crashed{count>1? {count} times}. => Read the lines with `crash` in `journalctl -u ovm-agent` on \
         that server. They name the requests that were in work. Report this as a bug in ovm. The alert ends after a day without a crash.
@@ -15,16 +16,18 @@ enum AlertWords {
         {server}].{@server-show {server}}
         """,
         .alertAgentStopped: """
-        The agent of server {server} was stopped, and has not started again. => Switch the server on, or start its agent[: `systemctl \
+        The agent of server {server} was stopped, and has not started again.{effects} \
+        => Switch the server on, or start its agent[: `systemctl \
         start ovm-agent` on {server}].{@server-show {server}}
         """,
         .alertAuthorityEnds: """
         The pool's certificate authority {days?expires in {days} {days>1?days|day}|has expired}. Clients reject all servers after its \
         end. => Replace the authority[: `ovm pool authority rotate`].
         """,
+        .alertCheckFails: "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|Run `ovm doctor` there.}",
         .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
         .alertGuestsCrashed: """
-        {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}{rest? and {rest} more}. => Read the last \
+        {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}. => Read the last \
         output of {vm}[: `ovm vm console {vm} --log`].{@vm-console {vm}}
         """,
         .alertIsOver: "Alert {alert} ({kind}) is over.",
@@ -52,18 +55,39 @@ enum AlertWords {
         user must not have a colon.
         """,
         .alertMachinesDown: """
-        {count>1?{count} protected machines cannot|A protected machine cannot} start again: {vms}{rest? and {rest} more}. {count>1?The \
+        {count>1?{count} protected machines cannot|A protected machine cannot} start again: {vms}. {count>1?The \
         reason for the first one: }{reason}
         """,
+        .alertMachinesFailed: """
+        {count>1?{count} machines have|A machine has} failed: {vms}.{cause? {count>1?The cause for {vm}: }{cause}} => Start the machine \
+        again, or reset its status[: `ovm vm reset-status {vm}`].
+        """,
         .alertMachinesFrozen: """
-        Protected machines were frozen on {servers}{rest? and {rest} more}. Neither the master nor the shared storage had renewed the \
+        Protected machines were frozen on {servers}. Neither the master nor the shared storage had renewed the \
         lease. => Check the network, the storage, and the clocks of the guests.[ `journalctl -u ovm-lease-holder` on the server shows \
         each freeze and thaw.]
+        """,
+        .alertMachinesWait: """
+        {count>1?{count} machines|A machine} should run, but cannot start: {vms}. {count>1?The reason for the first one: }{reason}
         """,
         .alertMailServerInvalid: """
         The mail server is not valid. => Write it like smtp://mail.example.org:587 or smtps://mail.example.org, without a user and \
         without a path.
         """,
+        .alertMaintenanceUnfinished: """
+        Machines still run on a server in maintenance: {servers}. => Evacuate the server[ (`ovm server maintenance on {server} \
+        --evacuate`)], or end its maintenance.{@server-show {server}}
+        """,
+        .alertMuted: "Alert {alert} was muted for {seconds:span}. The reason: {reason}",
+        .alertMuteEnded: "The mute of alert {alert} has run out.",
+        .alertMuteInvalid: "The length of the mute is not valid. => Choose from 1 second to {limit:span}.",
+        .alertNames: "{names}{rest? and {rest} more}",
+        .alertNetworkFails: "Network {network} does not work on {servers}. {cause}",
+        .alertNoBackupPlan: """
+        {count>1?{count} machines have|A machine has} no backup plan: {vms}. => Add {count>1?them|it} to a plan[: `ovm backup plan \
+        --help`].
+        """,
+        .alertNoMachineRuns: "No virtual machine runs. => Start those that you need[: `ovm vm start NAME`].",
         .alertNoMaster: """
         Server {server} has lost the majority of the pool, and knows no master. It can change nothing, and it starts no machine of a \
         failed server.{frozen? Its lease has ended too, so its protected machines are or were frozen.} \
@@ -71,18 +95,44 @@ enum AlertWords {
         pool[: `ovm pool recover --help`].
         """,
         .alertNoRoom: "The pool has no room for the failure of a server. {reason}",
+        .alertNotOpen: """
+        The pool has no open alert with this number. The alert about a lost majority cannot be acknowledged or muted. => Look at the open \
+        alerts[: `ovm alert ls`].
+        """,
+        .alertOfOwnMachines: """
+        {kind:trouble}{name? {name} is not available}. Of your machines, this affects {vms}. => {name?An administrator of the pool must \
+        repair that.|Look at the details of the machine[: `ovm vm show {vm}`].}
+        """,
+        .alertPoolTimeAhead: """
+        The pool's time is ahead of the master's clock. Accounts and tokens can expire at the wrong time. => Synchronise the clocks of \
+        all servers. Then correct the pool's time[: `ovm pool set --correct-time`].
+        """,
         .alertProtectionEnded: """
-        The protection of {vms}{rest? and {rest} more} has ended. {reason}
+        The protection of {vms} has ended. {reason}
         """,
         .alertProxyInvalid: "The proxy is not valid. => Write it like http://proxy.example.org:3128, without a user and without a path.",
+        .alertReasonInvalid: "The reason is missing or not valid. => Write one line of at most {limit} bytes.",
         .alertRebootFailed: "The rolling restart has failed (task {task}). {cause}",
         .alertRepositoryFull: """
         Repository "{repository}" is full. Virtual machines with disks there may get write errors. => Enlarge the storage, delete disks, \
         or empty the bin[: `ovm storage empty-bin {repository}`].{@storage-show {repository}}
         """,
+        .alertRepositoryLost: """
+        Repository {repository} is lost on {everywhere?all servers|{servers:and}}.{count? {count>1?{count} machines wait for their|1 \
+        machine waits for its} disks: {vms}.}{slots? High availability needs this repository too.} => Check the storage and the network \
+        to it, and mount or connect it again.[ `ovm storage show {repository}` has the details.]{@storage-show {repository}}
+        """,
         .alertRepositoryNearlyFull: """
         Repository "{repository}" is nearly full. => Enlarge the storage, delete disks, or empty the bin[: `ovm storage empty-bin \
         {repository}`].{@storage-show {repository}}
+        """,
+        .alertRepositoryUnwritable: """
+        Repository {repository} takes no writes from {servers}. => Check that the storage is mounted for writing. An NFS export needs \
+        no_root_squash.[ `ovm doctor` on the server shows the cause.]{@storage-show {repository}}
+        """,
+        .alertRulesBroken: """
+        {count>1?{count} {strength} rules are|A {strength} rule is} broken: {rules}. => Migrate the machines, or change the rule.[ `ovm \
+        rule show {rule}` names them.]
         """,
         .alertSecretsExposed: """
         A removed server knows {count} of the secrets that the pool still uses. => Replace them. If you have erased the disk of that \
@@ -121,17 +171,25 @@ enum AlertWords {
         The journal of the agent has the cause[: `journalctl -u ovm-agent` on {server}].{@server-show {server}}
         """,
         .alertServerDead: """
-        Server {server} was declared dead, and is still missing. => Boot the server again, or remove it from the pool[: `ovm server \
+        Server {server} was declared dead, and is still missing.{effects} \
+        => Boot the server again, or remove it from the pool[: `ovm server \
         remove {server}`].{@server-show {server}}
         """,
+        .alertServerEffects: """
+        {moved? These machines have started on other servers: {moved}.}{starting? These machines are starting on other servers: \
+        {starting}.}{off? These machines are off: {off}.}{bound? The state of these machines is unknown: {bound}.}{repositories? No other \
+        server reaches these repositories: {repositories}.}{stuck? These machines cannot start again: {stuck}.}{reason? {reason}}
+        """,
+        .alertServerExcluded: "Server {server} has been missing since the recovery of the pool.{effects} {advice}",
         .alertServerFenced: """
         Server {server} was fenced{cause=lease-ended?, because its lease ended}{cause=requested? on request}{cause=network-lost?, because \
-        it lost its networks}{cause=storage-lost?, because it lost a repository}. {machines?Its protected machines ({machines}) \
-        start on other servers, unless they were paused.|It had no protected machines.} => Check its power, its network and its storage. The server returns \
+        it lost its networks}{cause=storage-lost?, because it lost a repository}.{effects} \
+        => Check its power, its network and its storage. The server returns \
         by itself after a boot.[ `ovm server show {server}` has the details.]{@server-show {server}}
         """,
+        .alertServersCannotProtect: "The pool cannot protect machines on {servers}. {reason}",
         .alertServerUnreachable: """
-        Server {server} is unreachable. The state of its virtual machines is unknown. => Check its power, its network and its agent. If \
+        Server {server} is unreachable.{effects} => Check its power, its network and its agent. If \
         you have seen that the server is off, declare it dead[: `ovm server declare-dead {server}`].{@server-show {server}}
         """,
         .alertServerWasFenced: """
@@ -141,11 +199,21 @@ enum AlertWords {
         .alertsGoNowhere: """
         The pool sends its alerts nowhere. => An administrator can set a recipient or a webhook[: `ovm alert set --help`].
         """,
-        .alertsNeedWholePool: """
-        Alerts are about the whole pool, and your account sees only a part of it. => Use an account that sees the whole pool.
+        .alertSystemDiskNearlyFull: """
+        The system disk of server {server} is nearly full. The agent stops when its data directory has no more space. => Free some space \
+        on the server. `du -xh -d 2 /var` shows what takes it.{@server-show {server}}
+        """,
+        .alertSystemDiskSlow: """
+        The system disk is slow on {servers}. A failover can take many seconds longer. => Move the agent's data directory to a faster \
+        disk, or reduce the load on this one.
         """,
         .alertTest: "This is a test. Server {server} can send the alerts of the pool this way.",
         .alertTooManyRecipients: "Alerts can have at most {limit} recipients. => Use a mailing list for more.",
+        .alertUnmanagedDomains: """
+        Machines run outside the pool's control: {vms}.{twice? A machine that runs twice can destroy its disks.} => Shut the unmanaged \
+        domains down with `xl shutdown` on their servers.[ `ovm vm show {vm}` names the server and the domain.]
+        """,
+        .alertWasReset: "Alert {alert} is no longer acknowledged or muted.",
         .alertWebCertificateEnds: """
         The organisation's certificate {days?expires in {days} {days>1?days|day}|has expired}. Browsers reject the web UI after its end. \
         => Set a new one[: `ovm pool certificate set CHAIN KEY`].{@pool-set}
@@ -174,5 +242,9 @@ enum AlertWords {
         set`].
         """,
         .exposedWebhook: "The URL of the webhook. => Make a new one at its receiver, and give it to the pool[: `ovm alert set --webhook`].",
+        .machineWaitsForDisks: """
+        The machine waits for its disks, because repository {repository} is lost. => Mount or connect that storage again.{@storage-show \
+        {repository}}
+        """,
     ]
 }

@@ -8,12 +8,12 @@ enum BackupWords {
         plan machines, or switch it off[: `ovm backup plan set NAME --vm VM`, or `--off`].
         """,
         .alertBackupsOld: """
-        The last good backup of {count>1?{count} virtual machines|a virtual machine} is too old: {vms}{rest? and {rest} more}. => Look \
+        The last good backup of {count>1?{count} virtual machines|a virtual machine} is too old: {vms}. => Look \
         for the cause in the status of the backups[: `ovm backup status`].
         """,
         .alertBackupTargetFails: "The backup target \"{name}\" has a fault. {cause}",
         .alertBackupTracking: """
-        The storage has not shown all changes of {count>1?these machines|this machine}: {vms}{rest? and {rest} more}. The newest backup \
+        The storage has not shown all changes of {count>1?these machines|this machine}: {vms}. The newest backup \
         has read all data and is good, but earlier backups may lack changes. => Report this as a bug in ovm. The alert ends with the next \
         backup.
         """,

@@ -4,7 +4,7 @@ import PoolModel
 enum RestoreWords {
     static let all: [Message: String] = [
         .alertRestoreTestFailed: """
-        {count>1?The restore tests of {count} machines have|The restore test of a machine has} failed: {vms}{rest? and {rest} more}. \
+        {count>1?The restore tests of {count} machines have|The restore test of a machine has} failed: {vms}. \
         {count>1?The reason for the first one: }{cause} => When you have fixed the cause, back the machine up and repeat the test[: `ovm \
         backup run {vm}`, then `ovm backup test {vm}`].
         """,

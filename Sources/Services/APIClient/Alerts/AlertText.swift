@@ -15,22 +15,45 @@ package enum AlertText {
             var notes: [String] = []
             for alert in list.alerts {
                 table.add([
-                    String(alert.id), alert.endedAt == nil ? alert.severity : "over", QuantityText.time(alert.since),
+                    String(alert.id), AlertText.status(of: alert), QuantityText.time(alert.since),
                     alert.endedAt.map(QuantityText.time) ?? "", alert.code, alert.unsent.joined(separator: ","), alert.message,
                 ])
                 if let remedy = alert.remedy { notes.append("Alert \(alert.id): \(remedy.whole)") }
+                if alert.endedAt == nil { notes += AlertText.marks(of: alert) }
             }
             guard style.hasHeadings else { return table.text(in: style) }
-            if list.ways.isEmpty { notes.append("The pool sends its alerts nowhere. To change that, read `ovm alert set --help`.") }
             for way in list.ways {
                 if let cause = way.cause { notes.append("The last delivery by \(way.way) has failed. \(cause)".followed(by: way.remedy)) }
             }
-            return (list.alerts.isEmpty ? "The pool has no open alerts.\n" : table.text(in: style) + (notes.isEmpty ? "" : "\n"))
+            return (list.alerts.isEmpty ? "No alert is open.\n" : table.text(in: style) + (notes.isEmpty ? "" : "\n"))
                 + notes.map { TextTable.printable($0) + "\n" }.joined()
         }
     }
 
     package static func listing(of list: AlertListDocument) -> Listing { Listing(list: list) }
+
+    /// Adds the alerts to the status of the pool.
+    static func add(_ alerts: [AlertDocument], to list: inout PropertyList) {
+        if alerts.isEmpty { list.add("alerts", "none") }
+        for alert in alerts { list.add("alert \(alert.id)", status: "\(status(of: alert)), \(alert.message.followed(by: alert.remedy))") }
+    }
+
+    package static func sentence(of alert: AlertDocument) -> String {
+        let marks = marks(of: alert)
+        return marks.isEmpty ? "Alert \(alert.id) is neither acknowledged nor muted." : TextTable.printable(marks.joined(separator: " "))
+    }
+
+    private static func status(of alert: AlertDocument) -> String {
+        guard alert.endedAt == nil else { return "over" }
+        return alert.severity + (alert.muted != nil ? ", muted" : alert.acknowledged != nil ? ", acknowledged" : "")
+    }
+
+    private static func marks(of alert: AlertDocument) -> [String] {
+        [alert.acknowledged, alert.muted].compactMap(\.self).map { mark in
+            let action = mark.until.map { "muted until \(QuantityText.time($0))" } ?? "acknowledged"
+            return "Alert \(alert.id) was \(action) by \(mark.by)" + (mark.reason.isEmpty ? "." : " (\(mark.reason)).")
+        }
+    }
 
     package static func properties(of settings: AlertSettingsDocument) -> PropertyList {
         var list = PropertyList()
@@ -58,6 +81,10 @@ package enum AlertText {
         }
         return list
     }
+}
+
+extension AlertDocument: NamedDocument {
+    package var names: [String] { [String(id)] }
 }
 
 extension AlertListDocument: NamedDocument {

@@ -232,6 +232,8 @@ package enum MachineText {
         var words = [machine.status]
         if !servers.isEmpty {
             words.append("an unmanaged copy runs on \(servers.joined(separator: " and "))")
+        } else if machine.waitsForDisks == true {
+            words.append("waiting for its disks")
         } else if machine.blockedReason != nil {
             words.append("waiting to start")
         }

@@ -71,19 +71,21 @@ package struct CapacityReport: StyledText {
     }
 }
 
-/// The output of `ovm pool status`: the keys of the pool, and `room`.
+/// The output of `ovm pool status`: the keys of the pool, `alerts` and `room`.
 package struct PoolStatusDocument: NamedDocument {
     package let pool: Answered<PoolDocument>
+    package let alerts: [AlertDocument]
     /// Nil if the answering server is too old to check it.
     package let room: RoomDocument?
 
-    private enum Key: String, CodingKey { case room }
+    private enum Key: String, CodingKey { case alerts, room }
 
     package var names: [String] { pool.names }
 
     package func encode(to encoder: any Encoder) throws {
         try pool.encode(to: encoder)
         var container = encoder.container(keyedBy: Key.self)
+        try container.encode(alerts, forKey: .alerts)
         try container.encodeIfPresent(room, forKey: .room)
     }
 }
@@ -91,11 +93,12 @@ package struct PoolStatusDocument: NamedDocument {
 extension PoolClient {
     package func status() async throws(ClientError) -> PoolStatusDocument {
         let pool = try await pool()
+        let alerts = try await call(AlertAPI.listAlerts).alerts
         do throws(ClientError) {
-            return PoolStatusDocument(pool: pool, room: try await call(CapacityAPI.showRoom))
+            return PoolStatusDocument(pool: pool, alerts: alerts, room: try await call(CapacityAPI.showRoom))
         } catch {
             guard case .problem(let problem) = error, problem.kind == .notFound else { throw error }
-            return PoolStatusDocument(pool: pool, room: nil)
+            return PoolStatusDocument(pool: pool, alerts: alerts, room: nil)
         }
     }
 }

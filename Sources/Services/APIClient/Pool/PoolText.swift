@@ -3,7 +3,7 @@ import PoolModel
 
 /// The pool as text for people.
 package enum PoolText {
-    package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument? = nil) -> PropertyList {
+    package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument?, alerts: [AlertDocument]) -> PropertyList {
         let pool = answered.document
         let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
         var list = PropertyList()
@@ -12,8 +12,7 @@ package enum PoolText {
         list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
-        list.add("alerts", pool.openAlerts.map { $0 == 0 ? "none" : "\($0) open (`ovm alert ls`)" })
-        list.add("to do", pool.blockedReasons ?? [])
+        AlertText.add(alerts, to: &list)
         list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
         list.add(
             "backups",

@@ -33,7 +33,9 @@ extension StorageCheckDocument.Repository {
         let present = Set(files.compactMap(\.volume))
         self.init(
             name: name, files: keepsAll ? files : files.filter { $0.volume == nil || $0.isAtOdds },
-            missing: volumes.filter { ["ready", "resizing", "moving", "missing"].contains($0.status) && !present.contains($0.name) }.map(
+            missing: volumes.filter {
+                ["ready", "resizing", "moving", "missing", "unreachable"].contains($0.status) && !present.contains($0.name)
+            }.map(
                 \.name))
     }
 }

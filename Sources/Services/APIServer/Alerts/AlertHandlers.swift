@@ -10,6 +10,9 @@ import PoolViews
 struct AlertHandlers: Handlers {
     static let routes = [
         Route(AlertAPI.listAlerts, listAlerts),
+        Route(AlertAPI.acknowledgeAlert, acknowledgeAlert),
+        Route(AlertAPI.muteAlert, muteAlert),
+        Route(AlertAPI.resetAlert, resetAlert),
         Route(AlertAPI.showAlertSettings, showAlertSettings),
         Route(AlertAPI.changeAlertSettings, changeAlertSettings),
         Route(AlertAPI.testAlerts, testAlerts),
@@ -19,19 +22,46 @@ struct AlertHandlers: Handlers {
 
     func listAlerts(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertListDocument> {
         let (wantsAll, own) = (try RequestValues.isSet("all", request), await api.alerts?.ownAlert())
+        let mayHandle = try await callers.caller(of: request).role >= .manager
         return try await reads.answer(request) { state, _ throws(APIRefusal) in
-            guard let listed = state.alerts else { throw APIRefusal(.forbidden, .alertsNeedWholePool) }
-            let all = listed + (own.map { [$0] } ?? [])
-            func rank(_ alert: Alert) -> (Int, PoolTime, UInt64) {
-                (alert.cause.severity == .critical ? 0 : 1, alert.cause.since, alert.id)
-            }
-            let open = all.filter(\.isOpen).sorted { rank($0) < rank($1) }
+            let all = state.alerts(withEnded: wantsAll) + (own.map { [$0] } ?? [])
+            let open = all.filter(\.isOpen).sorted(by: Self.precedes)
             let ended = wantsAll ? all.filter { !$0.isOpen }.sorted { ($0.endedAt ?? .zero, $0.id) > ($1.endedAt ?? .zero, $1.id) } : []
             return AlertListDocument(
-                alerts: (open + ended).map(AlertDocument.init),
-                ways: state.alertSettings.ways.map { AlertWayDocument($0, failure: state.alertFailures[$0]) })
+                alerts: (open + ended).map { AlertDocument($0, state) },
+                ways: state.alertSettings.ways.map { AlertWayDocument($0, failure: state.alertFailures[$0]) }, mayHandle: mayHandle)
         }
     }
+
+    private static func precedes(_ left: Alert, _ right: Alert) -> Bool {
+        func rank(_ alert: Alert) -> (Int, PoolTime, UInt64) {
+            let kind = alert.cause.object?.kind
+            // Without a majority, all other alerts may be out of date.
+            return (alert.id == 0 ? 0 : kind == .server || kind == .repository ? 1 : 2, alert.cause.since, alert.id)
+        }
+        return left.cause.severity == right.cause.severity ? rank(left) < rank(right) : left.cause.severity > right.cause.severity
+    }
+
+    func acknowledgeAlert(_ request: APIRequest, _ wanted: AcknowledgeAlertRequest) async throws(APIRefusal) -> Reply<AlertDocument> {
+        try await handle(.acknowledge(reason: wanted.reason ?? ""), request)
+    }
+
+    func muteAlert(_ request: APIRequest, _ wanted: MuteAlertRequest) async throws(APIRefusal) -> Reply<AlertDocument> {
+        try await handle(.mute(seconds: wanted.seconds, reason: wanted.reason), request)
+    }
+
+    func resetAlert(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertDocument> { try await handle(.reset, request) }
+
+    private func handle(_ handling: AlertHandling, _ request: APIRequest) async throws(APIRefusal) -> Reply<AlertDocument> {
+        guard let id = UInt64(request.parameter("id")) else { throw Self.notOpen }
+        do throws(Refused) { try handling.check() } catch { throw APIRefusal(error.refusal) }
+        return try await writes.write(.alerts(.handle(id, handling)), for: request) { state, _ throws(APIRefusal) in
+            guard let alert = state.alerts(withEnded: true).first(where: { $0.id == id }) else { throw Self.notOpen }
+            return AlertDocument(alert, state)
+        }
+    }
+
+    static var notOpen: APIRefusal { APIRefusal(PoolRefusal(.alertNotFound, .alertNotOpen)) }
 
     func showAlertSettings(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertSettingsDocument> {
         try await reads.answer(request, Self.settings)
@@ -69,26 +99,41 @@ struct AlertHandlers: Handlers {
     // MARK: Metrics
 
     static func metrics(of state: PoolView) -> [MetricTable] {
-        guard let alerts = state.alerts else { return [] }
+        let alerts = state.alerts(withEnded: true)
         var (bySeverity, byWay) = (MetricTable(open), MetricTable(unsent))
         for severity in AlertSeverity.allCases {
             bySeverity.add(alerts.count { $0.isOpen && $0.cause.severity == severity }, MetricLabel("severity", severity.rawValue))
         }
         for way in AlertWay.allCases { byWay.add(alerts.count { $0.unsent.contains(way) }, MetricLabel("way", way.rawValue)) }
-        return [bySeverity, byWay]
+        var list = MetricTable(listed)
+        for alert in alerts where alert.isOpen {
+            let cause = alert.cause
+            list.add(
+                1, MetricLabel("subject", cause.subject), MetricLabel("severity", cause.severity.rawValue),
+                MetricLabel("code", cause.message.code), MetricLabel("object", cause.object?.name ?? ""),
+                MetricLabel("state", alert.muted != nil ? "muted" : alert.acknowledged != nil ? "acknowledged" : "open"))
+        }
+        return [list, bySeverity, byWay]
     }
 
+    private static let listed = MetricFamily("ovm_alert", .gauge, "1 for each open alert of the pool")
     private static let open = MetricFamily("ovm_alerts_open", .gauge, "Open alerts of the pool, by severity")
     private static let unsent = MetricFamily("ovm_alerts_unsent", .gauge, "Alerts that the pool has yet to send, by way")
 }
 
 extension AlertDocument {
-    fileprivate init(_ alert: Alert) {
-        let (cause, shown) = (alert.cause, alert.cause.message.shown)
+    fileprivate init(_ alert: Alert, _ state: PoolView) {
+        let cause = alert.cause
+        let shown = cause.explained.shown
         self.init(
             id: alert.id, subject: cause.subject, severity: cause.severity.rawValue, code: cause.message.code,
             arguments: cause.message.argumentsDocument, message: shown.sentence ?? "", remedy: alert.isOpen ? shown.remedy : nil,
             since: APITime(cause.since), endedAt: alert.endedAt.map { APITime($0) }, unsent: alert.unsent.map(\.rawValue))
+        object = cause.object.map { AlertObjectDocument($0) }
+        machines = cause.machines.prefix(Self.mostMachines).compactMap { state.storedMachine($0)?.machine.name.text }.sorted()
+        machineCount = cause.machines.count
+        acknowledged = alert.acknowledged.map { AlertMarkDocument($0) }
+        muted = alert.muted.map { AlertMarkDocument($0) }
     }
 }
 

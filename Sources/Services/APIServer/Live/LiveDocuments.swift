@@ -117,7 +117,7 @@ struct LiveDocuments: Sendable {
 
     private mutating func updatePool(_ state: PoolView) {
         guard let summary = state.pool else { return }
-        let document = LivePoolDocument(PoolDocument(state, summary, master: master))
+        let document = LivePoolDocument(PoolDocument(present: state, summary))
         guard document != pool else { return }
         (pool, poolVersion) = (document, version)
     }
@@ -126,6 +126,9 @@ struct LiveDocuments: Sendable {
 /// The facts about other objects that the documents of machines and volumes repeat. If one changes, all documents are compared.
 struct LiveSurroundings: Equatable, Sendable {
     private let reachable: [ServerID: Bool]
+    /// The repositories that each server sees, and those that fail there.
+    private let storage: [[UniqueIdentifier]]
+    private let failedChecks: [FailedChecks?]
     private let membersChangedAt: LogIndex
     private let groups: [GroupID: GroupName]
     private let repositories: [RepositoryID: RepositoryName]
@@ -145,6 +148,8 @@ struct LiveSurroundings: Equatable, Sendable {
     /// Takes little time, because it looks at no machine.
     init(withoutOwners state: PoolView) {
         reachable = Dictionary(uniqueKeysWithValues: state.activeServers.map { ($0.id, $0.isReachable && $0.isSessionOpen) })
+        storage = state.activeServers.map { $0.facts?.repositories.map(\.identity) ?? [] }
+        failedChecks = state.activeServers.map { $0.facts?.failedChecks }
         membersChangedAt = state.membersChangedAt
         groups = state.groups.mapValues(\.name)
         repositories = Dictionary(uniqueKeysWithValues: state.repositories.map { ($0.id, $0.name) })

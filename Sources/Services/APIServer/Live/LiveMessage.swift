@@ -1,6 +1,7 @@
 import APIDocuments
 import PoolModel
 import PoolStateMachine
+import PoolViews
 
 /// The changed documents of one message. The names are those of the lists.
 struct LiveContent: Encodable, Sendable {
@@ -50,9 +51,9 @@ struct LiveContent: Encodable, Sendable {
         repositories = documents.repositories.documents(after: .zero)
         templates = documents.templates.documents(after: .zero)
         pool = documents.pool
-        machines = documents.machines.documents(after: index) { $0.blockedReason != nil }
+        machines = documents.machines.documents(after: index) { $0.blockedReason != nil || $0.waitsForDisks == true }
         tasks = documents.tasks.documents(after: index) { !$0.hasEnded }
-        volumes = documents.volumes.documents(after: index) { $0.task != nil }
+        volumes = documents.volumes.documents(after: index) { $0.task != nil || $0.status == VolumeStatusWord.unreachable.rawValue }
         if let former {
             func lost<Document>(_ table: LiveTable<Document>, _ numbers: some Sequence<UInt64>) -> [UInt64] {
                 numbers.filter { !table.contains($0) }.sorted()
@@ -100,8 +101,8 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
 
     private enum Key: String, CodingKey {
         case address
-        case machinesWithoutBackupPlan, openAlerts, highAvailability
-        case id, name, authority, formatVersion, settings, servers, machines, capacity, free, blockedReasons
+        case machinesWithoutBackupPlan, openAlerts, alertsChangedAt, highAvailability
+        case id, name, authority, formatVersion, settings, servers, machines, capacity, free
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -119,7 +120,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
         try members.encodeIfPresent(pool.highAvailability, forKey: .highAvailability)
         try members.encode(pool.capacity, forKey: .capacity)
         try members.encode(pool.free, forKey: .free)
-        try members.encodeIfPresent(pool.blockedReasons, forKey: .blockedReasons)
+        try members.encodeIfPresent(pool.alertsChangedAt, forKey: .alertsChangedAt)
     }
 }
 

@@ -87,6 +87,7 @@ enum OpenAPIProblems {
         case "groups": .notFound("group", "shpo", among: ["shop"], list: .groups)
         case "tokens": .notFound("join token", "12", list: .joinTokens)
         case "tasks": .notFound("task", "12", list: .tasks)
+        case "alerts": AlertHandlers.notOpen
         case "sso": APIRefusal(SignOnFailure.absent)
         case "repositories": .notFound("repository", "mian", among: ["main"], list: .repositories)
         case "volumes": .notFound("volume", "web1-disk1", among: ["web01-disk1"], list: .volumes)

@@ -30,8 +30,8 @@ struct PoolHandlers: Handlers {
     }
 
     func showPool(_ request: APIRequest) async throws(APIRefusal) -> Reply<PoolDocument> {
-        try await reads.answer(request) { state, context throws(APIRefusal) in
-            PoolDocument(state, try state.foundedPool(), master: context.mastership.master, at: clock.now().wall)
+        try await reads.answer(request) { state, _ throws(APIRefusal) in
+            PoolDocument(present: state, try state.foundedPool())
         }
     }
 

@@ -22,7 +22,7 @@ struct PresentVolumeStatus: Handlers {
             files[volume.repository, default: [:]][volume.file] = index
         }
         for id in files.keys.sorted() {
-            guard let known = files[id], let repository = state.repository(id),
+            guard let known = files[id], let repository = state.repository(id), !state.isUnreachable(repository),
                 state.servers(seeing: repository).contains(where: { $0.id == context.answeredBy })
             else { continue }
             for file in await api.volumes.missing(among: known.keys.sorted(), in: repository.place) {

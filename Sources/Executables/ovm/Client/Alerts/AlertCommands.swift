@@ -11,19 +11,19 @@ struct AlertCommands: AsyncParsableCommand {
         commandName: "alert", abstract: "Show the pool's alerts, and send them by mail or to a webhook.",
         discussion: """
             The pool has one open alert for each cause, such as a lost server or a full repository. The alert ends by itself when the \
-            cause is gone. The master sends each alert, and sends it again when it is over.
+            cause is gone. The master sends each alert, and sends it again when it is over. It sends no advice.
 
               ovm alert ls
               ovm alert set --mail-to ops@example.org --mail-server smtp://mail.example.org
               ovm alert test
             """,
-        subcommands: [List.self, Settings.self, Change.self, Unset.self, Test.self])
+        subcommands: [List.self, Acknowledge.self, Mute.self, Reset.self, Settings.self, Change.self, Unset.self, Test.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List the open alerts, with their remedies.",
             discussion: """
-                The command also shows whether a delivery has failed. It needs an account that sees the whole pool.
+                The command also shows whether a delivery has failed. A user gets the alerts of his own machines.
 
                   ovm alert ls
                   ovm alert ls --all -o wide

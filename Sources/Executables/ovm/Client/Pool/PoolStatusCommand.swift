@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm pool status`
 struct PoolStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show a summary of the pool.",
+        commandName: "status", abstract: "Show a summary of the pool, and its alerts.",
         discussion: """
             If the pool has no master, the command shows the last known state and its age.
 
@@ -22,7 +22,7 @@ struct PoolStatusCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.look(options, watch) { client, console in
             let status = try await client.status()
-            try console.show(status) { PoolText.properties(of: status.pool, room: status.room) }
+            try console.show(status) { PoolText.properties(of: status.pool, room: status.room, alerts: status.alerts) }
         }
     }
 }

@@ -1,0 +1,38 @@
+import PoolModel
+
+/// The lost servers and repositories. Other causes ask here whether they are only a symptom.
+struct AlertRoots {
+    let state: PoolState
+    let starts: StuckStarts
+    let servers: LostServers
+    let storage: LostRepositories
+
+    init(_ state: PoolState, at time: PoolTime) {
+        self.state = state
+        starts = StuckStarts(state)
+        servers = LostServers(state, starts, at: time)
+        storage = LostRepositories(state)
+    }
+
+    /// Whether machines can use all servers and their storage. Otherwise an alert, or a maintenance, explains each lack of room.
+    var isPoolWhole: Bool { storage.repositories.isEmpty && state.activeServers.allSatisfy { $0.isUp && !$0.isInMaintenance } }
+
+    /// The machines whose trouble no root explains. A machine that the subject's alert has already had its trouble before the root.
+    func unexplained(_ machines: [StoredMachine], in subject: String) -> MachineGroup {
+        guard !machines.isEmpty else { return MachineGroup([]) }
+        let listed = Set(state.alerts.listed(subject)?.machines ?? [])
+        return MachineGroup(
+            machines.filter { stored in
+                let id = stored.machine.id
+                guard !state.restores.isTemporary(id) else { return false }
+                return listed.contains(id) || !servers.machines.contains(id) && !storage.explains(stored.machine)
+            })
+    }
+}
+
+extension PoolState {
+    /// The recent events of one kind, the newest first.
+    func events(of kind: PoolEventKind, within age: Duration, before time: PoolTime) -> [PoolEvent] {
+        events.newest { $0.time + age > time }.filter { $0.kind == kind.rawValue }
+    }
+}

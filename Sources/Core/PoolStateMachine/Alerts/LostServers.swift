@@ -1,0 +1,89 @@
+import MachineLifecycle
+import PoolModel
+
+/// The servers that are down, each with the fate of its machines and of its local repositories.
+struct LostServers {
+    /// A server that is down by plan, or that has just joined, gets this time.
+    private static let plannedAbsence = Duration.seconds(30 * 60)
+    private static let fenceMemory = Duration.seconds(10)
+
+    private(set) var findings: [AlertFinding] = []
+    /// The machines whose troubles these findings explain. A machine that runs again is not among them.
+    private(set) var machines: Set<VirtualMachineID> = []
+
+    private let state: PoolState
+    private let starts: StuckStarts
+
+    init(_ state: PoolState, _ starts: StuckStarts, at time: PoolTime) {
+        self.state = state
+        self.starts = starts
+        let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
+        for server in state.activeServers {
+            if !server.isUp {
+                review(server)
+            } else if let event = fences.first(where: { $0.object == server.name.text }),
+                event.message["cause"] != .text(FenceCause.shutDown.rawValue)
+            {
+                // A fenced server can be back before anybody has looked at the state. Only its event is left then.
+                let subject = "server/\(server.id)"
+                findings.append(
+                    AlertFinding(
+                        subject, .critical, .alertServerWasFenced(server: server.name, event: event.message),
+                        object: AlertObject(.server, server.name.text), machines: state.alerts.listed(subject)?.machines ?? [], hold: .zero)
+                )
+            }
+        }
+    }
+
+    private mutating func review(_ server: Server) {
+        let bound = state.machines(on: server.id)
+        let freed = Set(((server.lease.fence?.ended ?? []) + (server.death?.ended ?? [])).map(\.machine)).subtracting(bound)
+        let stuck = MachineGroup(
+            starts.all.filter {
+                $0.machine.lastServer == server.id || freed.contains($0.machine.id) && $0.machine.awaitedStart?.isRestart == false
+            })
+        let others = freed.subtracting(stuck.numbers).compactMap(state.machines.stored)
+        let local = state.repositories.values.filter { server.sees($0.place.identity) && state.isUnreachable($0) }
+        let effects = Message.alertServerEffects(
+            moved: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement != nil }).names,
+            starting: MachineGroup(others.filter { $0.machine.awaitedStart != nil }).names,
+            off: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement == nil }).names,
+            bound: MachineGroup(bound.compactMap(state.machines.stored)).names,
+            repositories: Message.naming(local.map(\.name.text).sorted()),
+            stuck: stuck.names, reason: starts.reason(for: stuck) ?? state.protection.obstacleToRestart(from: server))
+        let fault = fault(of: server, hasMachines: !bound.isEmpty, effects.arguments.isEmpty ? .empty : effects)
+        // A machine that is down must not wait for the end of a planned absence.
+        if fault.hold < Self.plannedAbsence { machines.formUnion(bound + stuck.numbers) }
+        let affected = Set(others.map { $0.machine.id } + bound + stuck.numbers)
+        findings.append(
+            AlertFinding(
+                "server/\(server.id)", stuck.isEmpty ? fault.severity : .critical, fault.message, extent: 1 + stuck.count,
+                object: AlertObject(.server, server.name.text), machines: Array(affected), hold: fault.hold))
+    }
+
+    /// The hold times outlast a fence with the normal lease, so a power cut is one message.
+    private func fault(of server: Server, hasMachines: Bool, _ effects: Message) -> (
+        severity: AlertSeverity, message: Message, hold: Duration
+    ) {
+        let name = server.name
+        let usual: AlertSeverity = hasMachines ? .critical : .warning
+        if server.mustJoinAgain {
+            let advice = server.death == nil ? state.directory[server.id].remedyOfSilence : Message.excludedByRecovery(server: name)
+            return (usual, .alertServerExcluded(server: name, effects: effects, advice: advice), .seconds(10))
+        }
+        if let reason = server.blockedReason {
+            return (.critical, .alertAgentBlocked(server: name, effects: effects, reason: reason), .seconds(20))
+        }
+        if server.death != nil { return (.warning, .alertServerDead(server: name, effects: effects), .seconds(20)) }
+        let isGoingDown = server.maintenance.isGoingDown || server.lease.fence?.cause == .shutDown
+        if let fence = server.lease.fence, !isGoingDown || fence.cause == .storageLost {
+            return (.critical, .alertServerFenced(server: name, cause: fence.cause.rawValue, effects: effects), .zero)
+        }
+        let isPlanned = isGoingDown || server.session == .none || server.isInMaintenance && !hasMachines
+        // An upgrade of the agent releases the session for a moment.
+        let hold: Duration = isPlanned ? Self.plannedAbsence : .seconds(server.isSessionOpen ? 20 : 60)
+        if server.lease.renewal == .storage { return (.warning, .alertAgentDown(server: name), hold) }
+        guard server.isSessionOpen else { return (usual, .alertAgentStopped(server: name, effects: effects), hold) }
+        return (usual, .alertServerUnreachable(server: name, effects: effects), hold)
+    }
+}

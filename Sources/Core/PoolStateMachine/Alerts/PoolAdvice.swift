@@ -1,0 +1,35 @@
+import PoolModel
+
+/// The things that an owner should know, although nothing has failed.
+struct PoolAdvice {
+    private static let hold = Duration.seconds(10)
+
+    let state: PoolState
+
+    var findings: [AlertFinding] { [idlePool, missingPlans, missingRecipients, unfinishedMaintenance].compactMap(\.self) }
+
+    /// Machines that have failed, or wait for their start, have other alerts.
+    private var idlePool: AlertFinding? {
+        let isIdle = state.machines.stored.allSatisfy { $0.machine.awaitedStart == nil && [.poweredOff, .suspended].contains($0.status) }
+        guard isIdle, state.machines.count > 0 else { return nil }
+        return AlertFinding("machines/none", .advice, .alertNoMachineRuns, hold: Self.hold)
+    }
+
+    private var missingPlans: AlertFinding? {
+        let group = MachineGroup(state.machinesWithoutBackupPlan(seenBy: .everything))
+        return group.finding("backups/unplanned", .advice, .alertNoBackupPlan(count: group.count, vms: group.names), hold: Self.hold)
+    }
+
+    private var missingRecipients: AlertFinding? {
+        state.alerts.settings.ways.isEmpty ? AlertFinding("delivery/none", .advice, .alertsGoNowhere, hold: Self.hold) : nil
+    }
+
+    private var unfinishedMaintenance: AlertFinding? {
+        let names = state.activeServers.filter { $0.isUp && $0.isInMaintenance && !state.machines(on: $0.id).isEmpty }.map(\.name.text)
+        guard let first = names.first,
+            !state.tasks.values.contains(where: { $0.endedAt == nil && ($0.kind == .evacuate || $0.kind == .rebootPool) })
+        else { return nil }
+        let message = Message.alertMaintenanceUnfinished(servers: Message.naming(names), server: first)
+        return AlertFinding("maintenance", .advice, message, object: AlertObject(.server, first), hold: Self.hold)
+    }
+}
