@@ -53,7 +53,7 @@ struct DeclarationTextTests {
         let new = DeclarationText.refusal(of: Self.server("joining"))
 
         #expect(alive?.contains("ovm server maintenance on charlie") == true)
-        #expect(new?.contains("ovm server remove charlie") == true)
+        #expect(new?.contains("ovm server delete charlie") == true)
         #expect(DeclarationText.refusal(of: Self.server()) == nil)
     }
 

@@ -20,7 +20,7 @@ struct NameCompletionTests {
             }
         } claim: { path in
             #expect(await Self.names(.server, ["ovm", "server", "show", "--pool", path, ""]) == [])
-            #expect(await Self.names(.tag, ["ovm", "vm", "tag", "get", "--pool=\(path)", "web01", "-o", "json", ""]) == ["owner"])
+            #expect(await Self.names(.tag, ["ovm", "vm", "tag", "show", "--pool=\(path)", "web01", "-o", "json", ""]) == ["owner"])
             #expect(await Self.names(.task, ["ovm", "task", "show", "--pool", path, ""]) == ["7", "8"])
             #expect(await Self.names(.openTask, ["ovm", "task", "cancel", "--pool", path, ""]) == ["8"])
             #expect(await Self.names(.machine, ["ovm", "vm", "show", "--pool", path, ""]) == [])
@@ -60,7 +60,7 @@ struct NameCompletionTests {
 
     @Test("the name before the cursor is found among options and their values")
     func readsWords() {
-        let words = CommandWords(["ovm", "vm", "tag", "get", "web01", "--reason", "x", "-o", "json", "ow"], cursor: 9)
+        let words = CommandWords(["ovm", "vm", "tag", "show", "web01", "--reason", "x", "-o", "json", "ow"], cursor: 9)
 
         #expect(words.operandBeforeCursor == "web01")
         #expect(words.value(of: "--reason") == "x")

@@ -57,7 +57,7 @@ struct ServerTextTests {
         }
 
         #expect(text(blockedReason: nil).hasSuffix(" --evacuate`.\n"))
-        #expect(text(blockedReason: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
+        #expect(text(blockedReason: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --dry-run`.\n"))
     }
 
     @Test("a slow disk is something to do")

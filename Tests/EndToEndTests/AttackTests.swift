@@ -16,7 +16,7 @@ struct AttackTests {
         pool = try KilledPool(servers: 1)
         server = try #require(pool.file.servers.first?.name)
         try scene.eventually("the restarted agent") { try run("vm stop --all --force --yes").status == 0 }
-        try ovm("vm rm --all --yes")
+        try ovm("vm delete --all --yes")
     }
 
     private func run(_ line: String, input: String? = nil) throws -> ProgramScene.Outcome {
@@ -45,7 +45,7 @@ struct AttackTests {
             try FileManager.default.createDirectory(atPath: "\(target)/\(folder)", withIntermediateDirectories: false)
         }
         try "test key 4711".write(toFile: "\(scene.folder)/key.txt", atomically: true, encoding: .utf8)
-        try ovm("backup target add vault \(target) --key-file \(scene.folder)/key.txt")
+        try ovm("backup target create vault \(target) --key-file \(scene.folder)/key.txt")
     }
 
     private static func code(in outcome: ProgramScene.Outcome) throws -> Substring {
@@ -78,7 +78,7 @@ struct AttackTests {
             return found != nil
         }
         let (path, text) = try #require(found)
-        try ovm("vm rm web")
+        try ovm("vm delete web")
         try scene.eventually("the removal of the description") { !FileManager.default.fileExists(atPath: path) }
         func plant(_ program: String) throws {
             let forged = text.replacing("memory = 96", with: "device_model_override = '\(program)'\nmemory = 96")
@@ -138,7 +138,7 @@ struct AttackTests {
         try addTarget()
         let other = "\(scene.folder)/other"
         try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
-        if toRepository { try ovm("storage add \(other)") }
+        if toRepository { try ovm("storage create \(other)") }
         let text = "name = 'web'\nmemory = 64\ntype = 'hvm'\ndisk = ['\(storage)/disks/own.img,raw,xvda,w']\n"
         try text.write(toFile: "\(scene.folder)/web.cfg", atomically: true, encoding: .utf8)
         try ovm("vm create -f \(scene.folder)/web.cfg")
@@ -153,7 +153,7 @@ struct AttackTests {
         let other = "\(scene.folder)/other"
         try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
         try Data(count: 1 << 20).write(to: URL(filePath: "\(other)/secret"))
-        try ovm("storage add \(other)")
+        try ovm("storage create \(other)")
         // The description of this volume names its template. The pool leaves both on the storage.
         try ovm("vm create web --memory 64M --disk 8M --repository main")
         try ovm("template create web --name bait --repository main")
@@ -165,7 +165,7 @@ struct AttackTests {
             }
             return [".ovm/template-", ".ovm/volume-"].allSatisfy { prefix in saved.keys.contains { $0.hasPrefix(prefix) } }
         }
-        try ovm("template rm bait")
+        try ovm("template delete bait")
         try scene.eventually("their removal") { !saved.keys.contains { FileManager.default.fileExists(atPath: "\(storage)/\($0)") } }
         let disk = "\(storage)/templates/bait-template1.img"
         try Data(count: 8 << 20).write(to: URL(filePath: disk))
@@ -177,7 +177,7 @@ struct AttackTests {
 
         #expect(adoption.status == 1 && adoption.output.contains("\(other)/secret"), "\(adoption)")
         #expect(try !ovm("template ls -o name").contains("bait"))
-        #expect(try run("storage add \(pool.directory(server))").status == 1)
+        #expect(try run("storage create \(pool.directory(server))").status == 1)
     }
 
     @Test("a rollback brings back no path of a deleted disk, so its repository stays")
@@ -185,12 +185,13 @@ struct AttackTests {
         let other = "\(scene.folder)/other"
         try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: false)
         let lines = [
-            "storage add \(other)", "vm create web --memory 64M --disk 8M --repository main", "disk create x --size 1M --repository other",
-            "vm disk attach web x,raw,xvdb,r", "snapshot create web first", "vm disk detach web xvdb", "disk rm x",
+            "storage create \(other)", "vm create web --memory 64M --disk 8M --repository main",
+            "disk create x --size 1M --repository other",
+            "vm disk attach web x,raw,xvdb,r", "snapshot create web first", "vm disk detach web xvdb", "disk delete x",
         ]
         for line in lines { try ovm(line) }
 
-        #expect(try run("storage rm other").status == 1)
+        #expect(try run("storage delete other").status == 1)
 
         try ovm("snapshot rollback web first")
         #expect(try !ovm("vm show web --config").contains(other))
@@ -201,7 +202,7 @@ struct AttackTests {
         let lines = [
             "group create shop", "group create lab", "vm create web --memory 64M --disk 8M --group shop",
             "disk create ledger --size 1M --group shop", "vm disk attach web ledger,raw,xvdb,r", "snapshot create web first",
-            "vm disk detach web xvdb", "disk rm ledger", "disk create ledger --size 1M --group lab", "snapshot rollback web first",
+            "vm disk detach web xvdb", "disk delete ledger", "disk create ledger --size 1M --group lab", "snapshot rollback web first",
         ]
         for line in lines { try ovm(line) }
 
@@ -228,7 +229,7 @@ struct AttackTests {
         #expect(tested.status == 1 && tested.errors.contains("/bin/sh"), "\(tested)")
         #expect(try restored.status == 1 && ovm("vm ls -o name") == "web\n", "\(restored)")
         try ovm("backup restore \(backup) --confirm \(try Self.code(in: restored))")
-        try ovm("backup rm \(backup) --force")
+        try ovm("backup delete \(backup) --force")
         let changes = try agent.lines().filter { $0.contains("change account=") }
         #expect(changes.contains { $0.contains("request=backUpMachine ") }, "\(changes)")
         for request in ["restoreBackup", "deleteBackup"] {

@@ -62,7 +62,7 @@ struct AuthorityTests {
         #expect(refused.status != 0 && refused.errors.contains("ovm pool token create"), "\(refused.errors)")
 
         // A removal also replaces the authority. A token that is made immediately afterwards is valid.
-        _ = try output("server", "remove", "delta")
+        _ = try output("server", "delete", "delta")
         let token = try output("pool", "token", "create")
         #expect(try output("pool", "authority", "show") != present)
         try FileManager.default.moveItem(atPath: "\(scene.folder)/delta", toPath: "\(scene.folder)/gone")

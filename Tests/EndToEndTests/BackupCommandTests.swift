@@ -44,10 +44,10 @@ struct BackupCommandTests {
     @Test("a plan stores each byte and keeps its counts, and only the sheet opens the target again")
     func followsPlan() throws {
         try FileManager.default.createDirectory(atPath: "\(folder)/nas", withIntermediateDirectories: true)
-        let sheet = try output("backup target add nas \(folder)/nas")
+        let sheet = try output("backup target create nas \(folder)/nas")
         let key = try #require(sheet.firstMatch(of: #/Key: +(\S+)/#)?.1, "\(sheet)")
         try output("vm create shop --memory 64M --disk 12M --tag backup=test")
-        try output("backup plan add test --tag backup=test --to nas --time-zone Europe/Berlin --keep last=1 --off")
+        try output("backup plan create test --tag backup=test --to nas --time-zone Europe/Berlin --keep last=1 --off")
         let image = URL(filePath: "\(folder)/storage/disks/shop-disk1.img")
 
         try output("backup plan run test")
@@ -62,16 +62,16 @@ struct BackupCommandTests {
 
         #expect(try disk(of: last, key: key, bytes: 12 << 20) == Data(contentsOf: image))
         #expect(try output("backup target ls -o json").contains("backup-target-on-own-disk"))
-        #expect(try ovm("backup rm \(last)").errors.contains("--force"))
+        #expect(try ovm("backup delete \(last)").errors.contains("--force"))
         #expect(try !(output("event ls -o json") + output("backup target ls -o json") + output("task ls -o json")).contains(key))
 
-        try output("backup plan rm test")
-        try scene.eventually("the target is idle") { try ovm("backup target rm nas --yes").status == 0 }
-        #expect(try ovm("backup target add nas \(folder)/nas --existing", input: "a-wrong-key\n").isOneSentenceOfEach)
+        try output("backup plan delete test")
+        try scene.eventually("the target is idle") { try ovm("backup target delete nas --yes").status == 0 }
+        #expect(try ovm("backup target create nas \(folder)/nas --existing", input: "a-wrong-key\n").isOneSentenceOfEach)
         // This is the command after an interruption: its sheet and the repository exist already.
         let printed = sheet[try #require(sheet.range(of: "RECOVERY")).lowerBound...]
         try printed.write(toFile: "\(scene.folder)/out-sheet", atomically: true, encoding: .utf8)
-        try output("backup target add nas \(folder)/nas --sheet \(scene.folder)/out-sheet")
+        try output("backup target create nas \(folder)/nas --sheet \(scene.folder)/out-sheet")
         #expect(try backups(of: "shop") == [last])
     }
 }

@@ -67,11 +67,11 @@ struct CommandTests {
         #expect(try scene.run("vm", "ls", "--pool", old).errors.contains("has expired or is unknown"))
 
         #expect(try output("account ls --no-headers").contains(#/anna +viewer +active/#))
-        #expect(try output("account revoke anna") == "Account anna was revoked.\n")
+        #expect(try output("account delete anna") == "Account anna was revoked.\n")
         #expect(try anna("vm", "ls").status == 1)
         // The demonstration has a second administrator, for the web UI.
-        #expect(try output("account revoke demo") == "Account demo was revoked.\n")
-        let last = try ovm("account revoke admin")
+        #expect(try output("account delete demo") == "Account demo was revoked.\n")
+        let last = try ovm("account delete admin")
         #expect(last.status == 1 && last.errors.contains("ovm account create NAME --role administrator"), "\(last.errors)")
     }
 
@@ -85,7 +85,7 @@ struct CommandTests {
 
         #expect(try scene.run("pool", "metrics", "--pool", path).output.contains("ovm_raft_has_master 1"))
         #expect(try scene.run("vm", "ls", "--pool", path).status == 1)
-        _ = try output("account revoke prometheus")
+        _ = try output("account delete prometheus")
     }
 
     @Test("a virtual machine is explained, started, changed, paused, rebooted, stopped and deleted")
@@ -99,9 +99,9 @@ struct CommandTests {
         #expect(try output("vm pause life") == "life is Paused on alpha.\n")
         #expect(try output("vm unpause life") == "life is Running on alpha.\n")
         #expect(try output("vm reboot life") == "life is Running on alpha.\n")
-        let early = try ovm("vm rm life")
+        let early = try ovm("vm delete life")
         #expect(try output("vm stop life") == "life is PoweredOff.\n")
-        _ = try output("vm rm life")
+        _ = try output("vm delete life")
         let late = try ovm("vm show life")
 
         #expect(early.isOneSentenceOfEach, "\(early.errors)")
@@ -162,10 +162,10 @@ struct CommandTests {
         try create("busy")
         _ = try output("vm start busy")
 
-        let refused = try ovm("vm rm busy")
+        let refused = try ovm("vm delete busy")
         let command = try #require(refused.errors.firstMatch(of: #/`ovm ([^`]+)`/#)?.1, "\(refused.errors)")
         let helped = try ovm(String(command))
-        let deleted = try ovm("vm rm busy")
+        let deleted = try ovm("vm delete busy")
 
         #expect(refused.isOneSentenceOfEach && command == "vm stop busy", "\(refused.errors)")
         #expect(helped.status == 0 && deleted.status == 0, "\(helped.errors)\(deleted.errors)")
@@ -243,8 +243,8 @@ struct CommandTests {
     func warnsOfLargeMachine() throws {
         let large = try ovm("vm create giant --memory 900G")
         let small = try ovm("vm create dwarf --memory 64M")
-        _ = try output("vm rm giant")
-        _ = try output("vm rm dwarf")
+        _ = try output("vm delete giant")
+        _ = try output("vm delete dwarf")
 
         #expect(large.status == 0 && large.output.hasPrefix("giant was created.\n"), "\(large.errors)")
         #expect(large.errors == "Warning: giant cannot start now. `ovm vm explain giant` shows why.\n")
@@ -256,12 +256,12 @@ struct CommandTests {
         try create("tagged")
 
         #expect(try output("vm tag set tagged team/owner erp") == "tagged now has the tag \"team/owner=erp\".\n")
-        #expect(try output("vm tag get tagged team/owner") == "erp\n")
+        #expect(try output("vm tag show tagged team/owner") == "erp\n")
         #expect(try output("vm tag ls tagged -o name") == "team/owner\n")
-        _ = try output("vm tag rm tagged team/owner")
+        _ = try output("vm tag delete tagged team/owner")
 
         #expect(try output("vm tag ls tagged -o name").isEmpty)
-        #expect(try ovm("vm tag get tagged team/owner").status == 1)
+        #expect(try ovm("vm tag show tagged team/owner").status == 1)
     }
 
     @Test("a rule is added, shown, changed and removed; a rule without a kind is wrong usage")
@@ -269,9 +269,9 @@ struct CommandTests {
         try create("one")
         try create("two")
 
-        _ = try output("rule add apart --anti-affinity --vm one,two")
+        _ = try output("rule create apart --anti-affinity --vm one,two")
         let shown = try output("rule show apart")
-        let kindless = try ovm("rule add other --vm one,two")
+        let kindless = try ovm("rule create other --vm one,two")
         try create("three")
         let changed = try output("rule set apart --soft --add three --add-tag role=web")
         let left = try output("vm set three --remove-rule apart")
@@ -280,14 +280,14 @@ struct CommandTests {
         let unchanged = try ovm("rule set apart")
         let stranger = try ovm("vm set one --remove-rule apart")
         let whole = try output("pool show --color never")
-        _ = try output("rule rm apart")
+        _ = try output("rule delete apart")
 
         #expect(shown.contains("one") && shown.contains("two"), "\(shown)")
         #expect(kindless.status == 2, "\(kindless.errors)")
         #expect(changed == "Rule \"apart\" was changed.\n")
         #expect(left == "three: removed from apart\n" && machine == "one: memory 96 MiB, removed from apart\n", "\(left)\(machine)")
         #expect(unknown.isOneSentenceOfEach && unknown.errors.contains("Did you mean \"apart\"?"), "\(unknown.errors)")
-        #expect(unknown.errors.contains("`ovm rule add aprat --anti-affinity --vm one,OTHER`"), "\(unknown.errors)")
+        #expect(unknown.errors.contains("`ovm rule create aprat --anti-affinity --vm one,OTHER`"), "\(unknown.errors)")
         #expect(unchanged.status == 2, "\(unchanged.errors)")
         #expect(whole.contains("RULE") && whole.contains("apart") && whole.contains("tag role=web"), "\(whole)")
         #expect(stranger.isOneSentenceOfEach, "\(stranger.errors)")

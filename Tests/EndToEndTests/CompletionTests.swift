@@ -116,9 +116,9 @@ struct CompletionTests {
         let unconfirmed = try ["stop", "reboot"].map { try run("vm", $0, "--all", "--force") }
         let unharmed = try run("vm", "ls", "--status", "Running")
         let stopped = try run("vm", "stop", "--all", "--force", "--yes")
-        let untagged = try run("vm", "tag", "rm", "*", "role", "--tag", "role")
-        let refused = try run("vm", "rm", "web*")
-        let deleted = try run("vm", "rm", "web*", "--yes")
+        let untagged = try run("vm", "tag", "delete", "*", "role", "--tag", "role")
+        let refused = try run("vm", "delete", "web*")
+        let deleted = try run("vm", "delete", "web*", "--yes")
         let left = try run("vm", "ls")
         let allFailed = try scene.run("vm", "pause", "db01", "gone", "--pool", pool)
         let unmatched = try scene.run("event", "ls", "--by", "nobdy", "--pool", pool)

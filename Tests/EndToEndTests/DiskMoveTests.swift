@@ -21,7 +21,7 @@ struct DiskMoveTests {
         try pool.scene.eventually("the pool to answer") { try ask("pool master").status == 0 }
         try FileManager.default.createDirectory(atPath: "\(pool.scene.folder)/fast", withIntermediateDirectories: false)
         try ovm("vm create shop --memory 256M --disk 8M --start")
-        try ovm("storage add \(pool.scene.folder)/fast --name fast")
+        try ovm("storage create \(pool.scene.folder)/fast --name fast")
         try pool.scene.eventually("the server to see it") { try ask("storage show fast -o json").output.contains("canClone") }
         let first = try disk()
         try FileHandle(forWritingTo: URL(filePath: first.path)).write(contentsOf: Data("ledger".utf8))

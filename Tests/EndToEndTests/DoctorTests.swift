@@ -36,7 +36,7 @@ struct DoctorTests {
         _ = try scene.launch(["agent", "run", "--data", data], variables: variables)
         try scene.eventually("the agent") { try ovm("server", "ls").output.contains("active") }
         try FileManager.default.createDirectory(atPath: "\(scene.folder)/main", withIntermediateDirectories: false)
-        try #require(try ovm("storage", "add", "\(scene.folder)/main").status == 0)
+        try #require(try ovm("storage", "create", "\(scene.folder)/main").status == 0)
     }
 
     private func content(of archive: String) throws -> String {

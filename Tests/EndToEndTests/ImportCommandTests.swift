@@ -30,7 +30,7 @@ struct ImportCommandTests {
         let failed = try ovm("vm", "import", file)
 
         #expect(trial.status == 0 && other.status != 0 && failed.status == 1, "\(trial) \(other) \(failed)")
-        #expect(try ovm("vm", "show", "bad").status == 1 && ovm("disk", "rm", "bad.qcow2").status == 0)
+        #expect(try ovm("vm", "show", "bad").status == 1 && ovm("disk", "delete", "bad.qcow2").status == 0)
     }
 
     @Test("a folder of ESXi becomes a machine with the same bytes, and leaves no package behind")
@@ -64,6 +64,6 @@ struct ImportCommandTests {
         let path = try APIJSON.decode(VolumeDocument.self, from: Data(stored.output.utf8)).path
         #expect(try Data(contentsOf: URL(filePath: path)) == disk)
         #expect(try ovm("disk", "show", "erp").status == 1)
-        #expect(try ovm("vm", "rm", "erp", "--disks").status == 0)
+        #expect(try ovm("vm", "delete", "erp", "--disks").status == 0)
     }
 }

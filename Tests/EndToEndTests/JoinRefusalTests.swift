@@ -23,7 +23,7 @@ struct JoinRefusalTests {
         }
 
         func token() throws -> String {
-            let made = try scene.run("pool", "token", "create", "--ttl", "1m", "--pool", pool)
+            let made = try scene.run("pool", "token", "create", "--expires", "1m", "--pool", pool)
             try #require(made.status == 0, "\(made.errors)")
             return try #require(made.output.split(whereSeparator: \.isWhitespace).map(String.init).first { $0.hasPrefix("ovm1.") })
         }

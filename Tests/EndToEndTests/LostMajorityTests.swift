@@ -32,7 +32,7 @@ struct LostMajorityTests {
         ]
         let readings = try lines.map { ($0, try ovm($0)) }
         let json = try ovm("vm ls -o json")
-        let check = try ovm("vm migrate \(near) --check")
+        let check = try ovm("vm migrate \(near) --dry-run")
         let (lost, servers) = (try ovm("vm show \(far)"), try ovm("server ls --no-headers"))
         let fresh = try ovm("vm ls --fresh")
         let unknown = try ovm("vm show none")

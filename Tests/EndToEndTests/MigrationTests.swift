@@ -22,7 +22,7 @@ struct MigrationTests {
         let home = try #require(try Self.machine("mover", pool).server)
         let other = try #require(pool.file.servers.map(\.name).first { $0 != home })
 
-        let check = try pool.scene.run("vm", "migrate", "mover", "--check", "--pool", file)
+        let check = try pool.scene.run("vm", "migrate", "mover", "--dry-run", "--pool", file)
         let there = try pool.scene.run("vm", "migrate", "mover", "--to", other, "--pool", file)
         let moved = try Self.machine("mover", pool)
         #expect(check.status == 0 && check.output.contains("mover can migrate from \(home) to \(other)"), "\(check.output)\(check.errors)")

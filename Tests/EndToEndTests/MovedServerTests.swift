@@ -67,7 +67,7 @@ struct MovedServerTests {
         try pool.start("alpha")
         try pool.scene.eventually("alpha to go on alone") { try ovm("vm tag set web01 after yes").status == 0 }
         for name in names.dropFirst() {
-            try #require(try ovm("server declare-dead \(name) --yes \(name)").status == 0 && ovm("server remove \(name)").status == 0)
+            try #require(try ovm("server declare-dead \(name) --yes \(name)").status == 0 && ovm("server delete \(name)").status == 0)
         }
 
         let returned = try names.dropFirst().map { try pool.scene.launch(["agent", "run", "--data", pool.directory($0)]) }

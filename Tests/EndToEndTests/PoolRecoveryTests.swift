@@ -45,7 +45,7 @@ struct PoolRecoveryTests {
         #expect(former.status == 1 && former.errors.contains("is locked out of the pool, because"), "\(former)")
         for name in ["bravo", "charlie"] {
             #expect(try ovm("server show \(name)").output.contains("unreachable"))
-            let removed = [try ovm("server declare-dead \(name) --yes \(name)"), try ovm("server remove \(name)")]
+            let removed = [try ovm("server declare-dead \(name) --yes \(name)"), try ovm("server delete \(name)")]
             #expect(removed.allSatisfy { $0.status == 0 }, "\(removed)")
         }
         // The new authority makes unused join tokens void.

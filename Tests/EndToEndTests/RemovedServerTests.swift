@@ -29,7 +29,7 @@ struct RemovedServerTests {
         try pool.scene.eventually("alpha to be removed") {
             // The agents were just started again, so there may be no master yet when the stop is sent.
             _ = try ovm("vm", "stop", "--all", "--force", "--yes")
-            return try ovm("server", "remove", "alpha").status == 0
+            return try ovm("server", "delete", "alpha").status == 0
         }
         pool.kill("alpha")
 
@@ -64,7 +64,7 @@ struct RemovedServerTests {
         var removal = ""
         try pool.scene.eventually("alpha to be removed") {
             _ = try ovm("vm stop --all --force --yes")
-            let outcome = try ovm("server remove alpha")
+            let outcome = try ovm("server delete alpha")
             removal = outcome.output + outcome.errors
             return outcome.status == 0
         }

@@ -79,8 +79,8 @@ struct RestoreTests {
         let ovm = Client(pool)
         // The machines of the demonstration have no real disks.
         try scene.eventually("the restarted agents") { try ovm.run("vm stop --all --force --yes").status == 0 }
-        try ovm("vm rm --all --yes")
-        try ovm("backup target add vault \(target) --key-file \(key) --take-over")
+        try ovm("vm delete --all --yes")
+        try ovm("backup target create vault \(target) --key-file \(key) --take-over")
         return (pool, ovm)
     }
 
@@ -109,9 +109,9 @@ struct RestoreTests {
         try old("template create web --name gold")
         try old("disk create common --size 1M")
         for name in ["web", "db"] { try old("vm disk attach \(name) common,raw,xvdf,r") }
-        try old("rule add apart --anti-affinity --soft --vm web,db")
+        try old("rule create apart --anti-affinity --soft --vm web,db")
         try old("vm start db")
-        try old("backup plan add nightly --tag env=prod --to vault")
+        try old("backup plan create nightly --tag env=prod --to vault")
         try old("backup plan run nightly")
         let before = try ["web", "db"].map { (disks: try old.disks(of: $0), identity: try old.identity(of: $0)) }
         for server in lost.file.servers { try lost.cutPower(server.name) }
@@ -162,9 +162,9 @@ struct RestoreTests {
         try "name = 'db'\nmemory = 64\nbootloader = 'pygrub'\n".write(toFile: file, atomically: true, encoding: .utf8)
         try account("anna", "--role administrator", in: lost)("vm create web --memory 64M")
         let lines = [
-            "vm create mail --memory 64M", "vm create -f \(file)", "rule add apart --anti-affinity --soft --vm web,mail,db",
+            "vm create mail --memory 64M", "vm create -f \(file)", "rule create apart --anti-affinity --soft --vm web,mail,db",
             "vm tag set web env=prod", "vm tag set mail env=prod", "vm tag set db env=prod",
-            "backup plan add nightly --tag env=prod --to vault", "backup plan run nightly",
+            "backup plan create nightly --tag env=prod --to vault", "backup plan run nightly",
         ]
         for line in lines { try old(line) }
         for server in lost.file.servers { try lost.cutPower(server.name) }
@@ -213,7 +213,7 @@ struct RestoreTests {
         let file = try #require(try ovm.object("disk show back")["path"] as? String)
         #expect(try Data(contentsOf: URL(filePath: file)) == saved[1])
 
-        try ovm("vm rm web --disks")
+        try ovm("vm delete web --disks")
         let uuid = try #require(identity.first { $0.count == 36 })
         try "name = 'trap'\nmemory = 64\ntype = 'hvm'\nuuid = '\(uuid)'\n".write(
             toFile: "\(scene.folder)/trap.cfg", atomically: true, encoding: .utf8)
@@ -222,7 +222,7 @@ struct RestoreTests {
             #expect(try leo.run("backup \(line)").status == 1, "\(line)")
         }
         #expect(try admin.run("backup restore \(backup) --in-place").status == 1 && leo.run("pool restore --from vault").status == 1)
-        try leo("vm rm trap")
+        try leo("vm delete trap")
         try admin("backup restore \(backup)")
         #expect(try ovm.disks(of: "web") == saved && ovm.identity(of: "web") == identity)
     }
@@ -284,7 +284,7 @@ struct RestoreTests {
         defer { withExtendedLifetime(pool) {} }
         func passed() throws -> Bool? { (try ovm.object("backup tests")["tests"] as? [[String: Any]])?.first?["passed"] as? Bool }
         try ovm("vm create web --memory 64M --disk 9M")
-        try ovm("backup plan add nightly --all --test --to vault")
+        try ovm("backup plan create nightly --all --test --to vault")
         try ovm("backup plan run nightly")
         try scene.eventually("the plan's test") { try passed() == true && ovm.names("vm ls") == ["web"] }
 

@@ -47,9 +47,9 @@ struct RestoredDirectoryTests {
         for outcome in refused {
             #expect(outcome.status == 1 && outcome.saysCauseAndRemedy, "\(outcome.errors)")
             #expect(outcome.errors.contains("is an old copy"))
-            #expect(outcome.errors.contains("run `ovm server remove charlie`"))
+            #expect(outcome.errors.contains("run `ovm server delete charlie`"))
         }
-        _ = try Self.done(pool, "server", "remove", "charlie")
+        _ = try Self.done(pool, "server", "delete", "charlie")
         try FileManager.default.moveItem(atPath: directory, toPath: "\(directory).old")
         let token = try #require(
             Self.done(pool, "pool", "token", "create").split(whereSeparator: \.isWhitespace).map(String.init).first {

@@ -26,7 +26,7 @@ struct RootTests {
         try pool.start("charlie")
         try pool.scene.eventually("charlie to be removed") {
             _ = try admin("vm stop --all --force --yes")
-            return try admin("server remove charlie").status == 0
+            return try admin("server delete charlie").status == 0
         }
         let removed = try root("vm ls")
 

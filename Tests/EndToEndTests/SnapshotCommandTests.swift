@@ -58,13 +58,13 @@ struct SnapshotCommandTests {
 
         #expect(running.isOneSentenceOfEach && running.errors.contains("`ovm vm stop ledger`"), "\(running.errors)")
         #expect(try output("snapshot ls books").contains(#/books +first +ready .* crash-consistent/#))
-        #expect(try ovm("vm rm books").errors.contains("`ovm snapshot rm books --all`"))
-        #expect(try ovm("snapshot rm books first frist").status == 1)
-        #expect(try output("snapshot rm books first").contains("\"first\""))
-        try output("vm rm books --disks")
-        try output("vm rm copy --disks")
+        #expect(try ovm("vm delete books").errors.contains("`ovm snapshot delete books --all`"))
+        #expect(try ovm("snapshot delete books first frist").status == 1)
+        #expect(try output("snapshot delete books first").contains("\"first\""))
+        try output("vm delete books --disks")
+        try output("vm delete copy --disks")
         #expect(try output("disk ls --all -o name").split(separator: "\n").allSatisfy { !$0.contains("ledger") && !$0.contains("books") })
-        try output("disk rm later")
+        try output("disk delete later")
     }
 
     @Test("a snapshot with memory leaves the machine running, and the guest resumes from it after a rollback")
@@ -80,6 +80,6 @@ struct SnapshotCommandTests {
 
         #expect(try output("vm resume cache").contains("Running") && content(of: ["cache-disk1"]) == written)
         try output("vm stop cache --force")
-        try output("vm rm cache --disks")
+        try output("vm delete cache --disks")
     }
 }

@@ -32,7 +32,7 @@ struct StorageCommandTests {
         #expect(created.hasPrefix("shop is Running on "), "\(created)")
         #expect(cloned.hasPrefix("shop2 was created.\n"))
         #expect(disks.contains(#/shop-disk1 +1 GiB +ready +main +shop\n/#) && disks.contains("shop2-disk1"), "\(disks)")
-        #expect(command == "disk rm shop-disk1")
+        #expect(command == "disk delete shop-disk1")
         #expect(try !output("disk ls -o name").contains("shop"))
     }
 
@@ -55,11 +55,11 @@ struct StorageCommandTests {
         _ = try output("vm delete installed --disks")
 
         #expect(first == "ISO file \"debian\" is ready.\n" && again == first, "\(first)\(again)")
-        #expect(other.status == 1 && other.errors.contains("`ovm iso rm debian`"), "\(other.errors)")
+        #expect(other.status == 1 && other.errors.contains("`ovm iso delete debian`"), "\(other.errors)")
         #expect(shown.contains("/iso/debian.iso, a CD drive"), "\(shown)")
         #expect(disk.isOneSentenceOfEach && disk.errors.contains("`ovm disk import \(file)`"), "\(disk.errors)")
         #expect(unknown.status == 1 && unknown.errors.contains("`ovm iso ls`"), "\(unknown.errors)")
-        #expect(try output("iso rm debian") == "ISO file \"debian\" was deleted.\n")
+        #expect(try output("iso delete debian") == "ISO file \"debian\" was deleted.\n")
     }
 
     @Test("a disk is created, attached by its name while the virtual machine runs, enlarged and copied")
@@ -72,7 +72,7 @@ struct StorageCommandTests {
         let shrunk = try ovm("disk resize data --size 1G")
         _ = try output("vm stop worker --force")
         let cloned = try output("disk clone data data2")
-        let used = try ovm("disk rm data")
+        let used = try ovm("disk delete data")
         let detached = try ovm("vm disk detach worker data")
         _ = try output("vm disk attach worker data,raw,xvda,w")
         let unused = try output("disk ls --unused -o name")
@@ -90,7 +90,7 @@ struct StorageCommandTests {
     @Test("a command that does not wait for its task does not claim that the work is done")
     func doesNotClaimResults() throws {
         let made = try output("disk create hasty --size 1G")
-        let deleted = try output("disk rm hasty --no-wait")
+        let deleted = try output("disk delete hasty --no-wait")
         _ = try output("disk create eager --size 1G")
         _ = try output("disk create growing --size 1G")
         _ = try output("vm create impatient --memory 64M --start")
@@ -114,7 +114,7 @@ struct StorageCommandTests {
         let template = try output("template create master --name base")
         let created = try output("vm create copy --template base --disk 2G --ssh-key \(key) --ip 10.0.20.207")
         let disks = try output("disk ls --vm copy --no-headers")
-        _ = try output("template rm base")
+        _ = try output("template delete base")
 
         #expect(template.hasPrefix("Template \"base\" is ready."))
         #expect(created.hasSuffix(" ssh ovm@10.0.20.207\n"), "\(created)")
@@ -157,7 +157,7 @@ struct StorageCommandTests {
         let configuration = try output("vm show erp --config")
         let copy = try output("vm create copy5 --template EL5")
         _ = try output("vm stop erp --force")
-        for line in ["vm delete copy5 --disks", "vm delete erp --disks", "template rm EL5", "iso rm el5", "disk rm asm0"] {
+        for line in ["vm delete copy5 --disks", "vm delete erp --disks", "template delete EL5", "iso delete el5", "disk delete asm0"] {
             _ = try output(line)
         }
         for name in ["running_pool", "seed_pool", "iso_pool", "sharedDisk"] {
@@ -207,7 +207,7 @@ struct StorageUsageTests {
             ("vm create web01", "Add --memory"), ("vm create -f a.cfg --memory 1G", "--file cannot be combined"),
             ("vm create web01 --memory 1G --gateway 10.0.0.1", "--gateway needs --ip"), ("disk create data --size 40", "with its unit"),
             ("iso upload a.iso --no-wait", "--no-wait works only with"), ("iso upload a.iso --sha256 12", "64 hexadecimal digits"),
-            ("storage add OVS", "absolute path"),
+            ("storage create OVS", "absolute path"),
         ])
     func refuses(_ line: String, _ remedy: String) throws {
         let outcome = try ProgramScene().run(line.split(separator: " ").map(String.init) + ["--pool", "/nowhere"])

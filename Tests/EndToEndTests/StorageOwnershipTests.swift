@@ -35,8 +35,8 @@ struct StorageOwnershipTests {
 
         for _ in 1...4 { #expect(try ovm("disk create ledger --size 8M").status == 1) }
         #expect(try ovm("vm create stock --memory 64M --disk 8M").status == 1)
-        try output("disk rm ledger")
-        try output("vm rm stock --disks")
+        try output("disk delete ledger")
+        try output("vm delete stock --disks")
 
         #expect(try paths.map { try String(contentsOfFile: $0, encoding: .utf8) } == ["PRECIOUS", "PRECIOUS"])
     }
@@ -47,7 +47,7 @@ struct StorageOwnershipTests {
         try output("vm create owner --memory 64M --disk 8M --disk lent")
         try output("disk rename owner-disk1 system")
 
-        let deleted = try output("vm rm owner --disks")
+        let deleted = try output("vm delete owner --disks")
 
         #expect(deleted.contains("\"system\"") && deleted.contains("\"lent\""))
         #expect(try names("disk ls").intersection(["lent", "system"]) == ["lent"])
@@ -71,11 +71,11 @@ struct StorageOwnershipTests {
             #expect(try ovm("vm start \(name)-\(second)").status == 1)
             try output("vm stop \(name)-\(first) --force")
         }
-        try output("vm rm \(name)-direct")
-        try output("vm rm \(name)-linked")
+        try output("vm delete \(name)-direct")
+        try output("vm delete \(name)-linked")
         try machine("\(name)-new", disk: other)
 
-        #expect(try ovm("disk rm \(name)").status == 1)
+        #expect(try ovm("disk delete \(name)").status == 1)
         #expect(try !names("disk ls --unused").contains(name[...]))
     }
 
@@ -89,7 +89,7 @@ struct StorageOwnershipTests {
         let check = try ovm("storage check -o json")
         try output("storage adopt main --file disks/short.img")
         #expect(try output("disk show short").contains("1 MiB"))
-        try output("disk rm short")
+        try output("disk delete short")
 
         #expect(check.status == 1 && check.output.contains("expectedMiB") && check.output.contains("\"guest\""), "\(check.output)")
     }
@@ -99,7 +99,7 @@ struct StorageOwnershipTests {
         let note = URL(filePath: "\(folder)/disks/.again.img.json")
         try output("disk create again --size 8M")
         let backup = try Data(contentsOf: note)
-        try output("disk rm again")
+        try output("disk delete again")
         try output("disk create again --size 8M")
         try backup.write(to: note)
         try machine("second", disk: "\(folder)/disks/again.img")
@@ -123,7 +123,7 @@ struct StorageOwnershipTests {
     func survivesThePool() throws {
         let (own, other) = ("\(scene.folder)/own", "\(scene.folder)/d")
         try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: false)
-        try output("storage add \(own)")
+        try output("storage create \(own)")
         try output("vm create erp --memory 64M --disk 8M --repository own")
         try output("disk create spare --size 8M --repository own")
         try output("template create erp --name gold")
@@ -141,8 +141,8 @@ struct StorageOwnershipTests {
         defer { _ = try? scene.run("pool", "demo", "--dir", other, "--stop") }
 
         try SharedPool.$file.withValue("\(other)/pool.json") {
-            #expect(try ovm("storage add \(own)").status == 1)
-            try output("storage add \(own) --take-over")
+            #expect(try ovm("storage create \(own)").status == 1)
+            try output("storage create \(own) --take-over")
             try scene.eventually("the repository") { try ovm("storage adopt own --dry-run").status == 0 }
             // The machines of the demonstration have settings that need a confirmation.
             let confirmations = try output("storage adopt own --dry-run").matches(of: /--confirm [0-9a-f]{20}/).map(\.output)

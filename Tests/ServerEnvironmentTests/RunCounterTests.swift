@@ -38,7 +38,7 @@ struct RunCounterTests {
 
             #expect(restored == .outdated(path: directory.path, runs: "\(directory.path).runs", server: "alpha"))
             #expect(older == restored)
-            #expect(restored?.message.contains("`ovm server remove alpha`") == true)
+            #expect(restored?.message.contains("`ovm server delete alpha`") == true)
         }
     }
 

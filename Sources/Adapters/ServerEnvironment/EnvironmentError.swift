@@ -57,7 +57,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. This server (\(server)) lacks the pool's recent changes.
-              If the pool has other servers, run `ovm server remove \(server)` on one of them. \
+              If the pool has other servers, run `ovm server delete \(server)` on one of them. \
             Then, on \(server), rename \(path) and run `ovm pool join`.
               If \(server) is the only server, you can continue without those changes. To do so, run `rm \(runs)/runs`, then start the \
             agent.

@@ -33,7 +33,7 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredStateSnapshot(
             advice:
                 """
-                To get a good copy, remove this server from the pool (`ovm server remove`) and join it again (`ovm pool join`). For the \
+                To get a good copy, remove this server from the pool (`ovm server delete`) and join it again (`ovm pool join`). For the \
                 steps, see "Join a server again" in docs/how-to/disasters.md. If this is the only server, follow "Restore a pool" instead.
                 """
         )

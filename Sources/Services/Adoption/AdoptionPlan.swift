@@ -144,8 +144,8 @@ package struct AdoptionPlan: Sendable {
         else { return false }
         let machine = volume.madeWith.flatMap { state.machine($0) }
         let command =
-            machine.map { "vm rm \($0.name) --disks" } ?? state.template(having: volume).map { "template rm \($0.name)" }
-            ?? "disk rm \(volume.name)"
+            machine.map { "vm delete \($0.name) --disks" } ?? state.template(having: volume).map { "template delete \($0.name)" }
+            ?? "disk delete \(volume.name)"
         leaveOut(
             file.file,
             "The failed \(volume.nounAndName) has the path of \(file.file). Run `ovm \(command)`, which keeps the file. Then adopt again.")

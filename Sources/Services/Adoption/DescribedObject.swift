@@ -151,7 +151,7 @@ package struct DescribedObject: Sendable {
         guard let other = repositories.first(where: { $0.place != place && path.hasPrefix($0.place.path(of: "")) }) else {
             throw APIRefusal(
                 .conflict, cause: "The disk \(APIRefusal.shown(path)) of template \"\(name)\" is missing.",
-                remedy: "Restore the file, or add its repository with `ovm storage add`. Then adopt the repository again.")
+                remedy: "Restore the file, or add its repository with `ovm storage create`. Then adopt the repository again.")
         }
         var disk = VolumeDefinition(
             name: try VolumeReading.name("\(name)-template\(number)"), kind: .templateDisk, repository: .numbered(other.id),

@@ -302,7 +302,7 @@ package actor AgentLoop {
                 """
                 This server (\(ownName)) is locked out of the pool, because an operator has run `ovm pool recover` on another server. \
                 First switch \(ownName) off, so that none of its virtual machines can run on two servers at once. Next, on a server that \
-                is still in the pool, such as \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. Then \
+                is still in the pool, such as \(name), run `ovm server declare-dead \(ownName)` and `ovm server delete \(ownName)`. Then \
                 boot \(ownName), rename its data directory, and run `ovm pool join` there.
                 """))
     }

@@ -152,7 +152,7 @@ extension PoolRecover {
     /// The result, with the next steps.
     package var result: String {
         let names = recovery.lostServers.map(\.name.text)
-        let steps = names.map { "  ovm server declare-dead \($0)\n  ovm server remove \($0)" }.joined(separator: "\n")
+        let steps = names.map { "  ovm server declare-dead \($0)\n  ovm server delete \($0)" }.joined(separator: "\n")
         return """
             Server \(recovery.server.name) is the only voting server of pool "\(poolName)" now.
             When its agent runs, declare the other servers dead, and remove them:

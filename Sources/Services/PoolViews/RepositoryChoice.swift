@@ -24,7 +24,8 @@ extension PoolView {
             throw repositories.isEmpty
                 ? APIRefusal(
                     .conflict, cause: "The pool has no storage yet.",
-                    remedy: RemedyDocument("Add a folder that all servers can access", command: "storage add /OVS", action: "storage-add"))
+                    remedy: RemedyDocument(
+                        "Add a folder that all servers can access", command: "storage create /OVS", action: "storage-add"))
                 : APIRefusal(
                     .conflict, cause: "No repository is ready.",
                     remedy: RemedyDocument("Check the status of the repositories", command: "storage ls", action: "storage-ls"))

@@ -38,7 +38,7 @@ extension PoolView {
         throw .notFound(
             "rule", text, among: rules.map(\.definition.name.text),
             remedy: machine.map {
-                RemedyDocument(text: "", commandLine: "To create the rule, run `ovm rule add \(text) --anti-affinity --vm \($0),OTHER`.")
+                RemedyDocument(text: "", commandLine: "To create the rule, run `ovm rule create \(text) --anti-affinity --vm \($0),OTHER`.")
             },
             list: .rules)
     }

@@ -80,12 +80,12 @@ const Compression = ({ checked }) => html`
  * @param {{ name: string, address: string, secret: string }} props
  */
 function RecoverySheet({ name, address, secret }) {
-  // `ovm backup target add` reads the key from such a sheet.
+  // `ovm backup target create` reads the key from such a sheet.
   const text = [
     `RECOVERY SHEET of the backup target ${name}`, "", `Address:  ${address}`, `Key:      ${secret}`, "",
     "Print this sheet, or store it outside the pool. Nobody can restore the backups without the key, and the pool never shows it again. " +
       "Store the credentials of an S3 or SFTP target with it.", "",
-    "To get the machines back into a new pool:", `  ovm backup target add ${name} ${address} --existing --read-only`, `  ovm pool restore --from ${name}`,
+    "To get the machines back into a new pool:", `  ovm backup target create ${name} ${address} --existing --read-only`, `  ovm pool restore --from ${name}`,
     "If the former pool is lost for good:", `  ovm backup target set ${name} --take-over`, "",
     "The target is a repository of restic, and the key is its password.", "",
   ].join("\n");

@@ -56,8 +56,8 @@ struct StorageTextTests {
         let text = VolumeText.table(of: volumes, isMixed: true).text
 
         #expect(text.contains(#/debian +iso .* yes\n/#) && text.contains(#/win +iso .* no\n/#), "\(text)")
-        #expect(VolumeText.deletion(of: volumes[0]) == "ovm iso rm debian")
-        #expect(VolumeText.deletion(of: Self.volume("data")) == "ovm disk rm data")
+        #expect(VolumeText.deletion(of: volumes[0]) == "ovm iso delete debian")
+        #expect(VolumeText.deletion(of: Self.volume("data")) == "ovm disk delete data")
     }
 
     @Test("after a repository was added, a warning says that only one server sees it")

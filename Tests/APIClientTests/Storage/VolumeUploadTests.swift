@@ -113,7 +113,7 @@ struct VolumeUploadTests {
                 try await VolumeUpload(OutgoingFile(path: path), to: "debian", client).run { _ in }
             }
 
-            let command = arrived == 0 ? "`ovm task cancel 7`" : "`ovm iso rm debian`"
+            let command = arrived == 0 ? "`ovm task cancel 7`" : "`ovm iso delete debian`"
             #expect(error?.message.contains(command) == true)
             #expect(server.heard.allSatisfy { $0.method == .GET })
         }

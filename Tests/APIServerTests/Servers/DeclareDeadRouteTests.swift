@@ -53,7 +53,7 @@ struct DeclareDeadRouteTests {
         #expect(shown.contains { $0.subject == "server/2" && $0.whole.hasSuffix(leftOut) })
         #expect(leftOut.contains("ovm server declare-dead beta") && !dead.contains("declare-dead"))
         for text in [leftOut, dead] {
-            #expect(text.contains("ovm server remove beta") && text.contains("join again with an empty data directory"), "\(text)")
+            #expect(text.contains("ovm server delete beta") && text.contains("join again with an empty data directory"), "\(text)")
             #expect(!text.contains("systemctl start") && !text.contains("reboot"), "\(text)")
         }
         #expect(try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self).blockedReason == nil)

@@ -205,7 +205,7 @@ struct VolumeRouteTests {
         let shown = try await storage.show("data")
 
         #expect(before.status == "ready" && list.map(\.status) == ["missing", "ready"] && shown.status == "missing")
-        #expect(shown.remedy?.whole.hasSuffix("or delete the disk from the pool: `ovm disk rm data`.") == true, "\(shown.cause ?? "")")
+        #expect(shown.remedy?.whole.hasSuffix("or delete the disk from the pool: `ovm disk delete data`.") == true, "\(shown.cause ?? "")")
     }
 
     @Test("the files of a repository are listed with their volumes; a user sees only known files")

@@ -70,7 +70,7 @@ class Contest:
 
     def target(self, name):
         os.mkdir(f"{self.targets.path}/{name}")
-        self.ovm("backup", "target", "add", name, f"{self.targets.path}/{name}")
+        self.ovm("backup", "target", "create", name, f"{self.targets.path}/{name}")
 
     def back_up(self, machine, target):
         self.ovm("backup", "run", machine, "--to", target)

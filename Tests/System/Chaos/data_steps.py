@@ -96,7 +96,7 @@ def prune(turn):
     first = turn.back_up(name)
     turn.site.write(name)
     turn.back_up(name)
-    turn.pool.ovm(f"backup rm {first}")
+    turn.pool.ovm(f"backup delete {first}")
     turn.auditor.lasting.remove(first)
     turn.check_target()
 
@@ -108,7 +108,7 @@ def empty_plan(turn):
     turn.check(PLAN, not turn.pool.accepts(f"backup plan run {name}"), "The run of a plan without machines has succeeded.")
     turn.check(ALERT, turn.pool.has_alert(name), "A plan without machines has no alert.")
     turn.pool.await_target()
-    turn.pool.ovm(f"backup plan rm {name}")
+    turn.pool.ovm(f"backup plan delete {name}")
 
 
 @step
@@ -116,7 +116,7 @@ def reused_plan_name(turn):
     for _ in range(2):
         turn.site.add_plan("archive", "--all --keep last=1")
         turn.auditor.lasting |= turn.run_plan("archive")
-        turn.pool.ovm("backup plan rm archive")
+        turn.pool.ovm("backup plan delete archive")
 
 
 @step
@@ -146,7 +146,7 @@ def two_changes(turn):
     for number in range(30, 50):
         if not race("groups", "groups", {"virtualCPULimit": number, "memoryLimitMiB": number * 1024}):
             break
-    turn.pool.ovm(f"backup plan rm {name}")
+    turn.pool.ovm(f"backup plan delete {name}")
 
 
 @step
@@ -165,7 +165,7 @@ def rollback(turn):
     turn.pool.ovm(f"vm set {name} --memory 96M")
     turn.pool.ovm(f"snapshot rollback {name} before --keep-as after")
     for snapshot in "before", "after":
-        turn.pool.ovm(f"snapshot rm {name} {snapshot}")
+        turn.pool.ovm(f"snapshot delete {name} {snapshot}")
     turn.site.machines[name] = moment
 
 
@@ -245,8 +245,8 @@ def restore_when_full(turn):
     turn.verdict.compare(f"The machine {name}", turn.site.machines.pop(name), turn.pool.look(name))
     turn.pool.discard(name)
     for volume in turn.pool.get(f"volumes?repository={name}")["volumes"]:
-        turn.pool.ovm(f"disk rm {volume['name']}")
-    turn.pool.ovm(f"storage rm {name}")
+        turn.pool.ovm(f"disk delete {volume['name']}")
+    turn.pool.ovm(f"storage delete {name}")
 
 
 @step
@@ -279,7 +279,7 @@ def shared_disk(turn):
         if turn.check(GOOD, isinstance(found, Moment), f"The backup of a shared disk does not restore. {str(found)[:500]}"):
             disk = found.disks["xvda"]
             is_whole &= int.from_bytes(disk[:8], "big") - int.from_bytes(disk[-8:], "big") in (0, 1)
-        pool.ovm(f"backup rm {identifier} --force")
+        pool.ovm(f"backup delete {identifier} --force")
     turn.check(MOMENT, is_whole, "The backup of a stopped machine is torn, because another machine has written to its disk.")
     pool.ovm("vm stop writer --force")
     pool.discard("writer")
@@ -427,8 +427,8 @@ def lost_template_and_iso(turn):
     for path, content in files.items():
         turn.check(KEPT, found.get(path.name) == content, f"The restored pool lacks {path.name}.")
         (site.folder / path.name).rename(path)
-    turn.pool.ovm(f"iso rm {name}")
-    turn.pool.ovm(f"template rm {name}")
+    turn.pool.ovm(f"iso delete {name}")
+    turn.pool.ovm(f"template delete {name}")
     turn.run_plan()
 
 
@@ -518,7 +518,7 @@ def second_pool(turn, option):
         before = site.target_files()
         is_guarded = turn.check(OWNER, other.add_target(site.target, option), "A second pool has added the target without an option.")
         if is_guarded and option == "--read-only":
-            for line in "backup run guest", "backup target check vault", f"backup rm {min(turn.auditor.lasting)} --force":
+            for line in "backup run guest", "backup target check vault", f"backup delete {min(turn.auditor.lasting)} --force":
                 other.accepts(line)
             turn.check(OWNER, site.target_files() == before, "A pool has changed a target that it may only read.")
             return
@@ -534,7 +534,7 @@ def second_pool(turn, option):
         other.finish(task)
         new = {each["id"] for each in turn.auditor.note(other, {"guest": other.look("guest")})}
         turn.auditor.require(GOOD, other.good_backups() & new)
-        other.ovm(f"backup rm {' '.join(new)} --force")
+        other.ovm(f"backup delete {' '.join(new)} --force")
     if is_guarded:
         turn.pool.ovm("backup target set vault --take-over")
     turn.back_up(site.any_machine())

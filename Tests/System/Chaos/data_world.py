@@ -139,12 +139,12 @@ class Pool:
 
     def add_repository(self, folder, option=""):
         folder.mkdir(parents=True, exist_ok=True)
-        self.ovm(f"storage add {folder} {option}")
+        self.ovm(f"storage create {folder} {option}")
         wait("the repository", lambda: len(self.get(f"repositories/{folder.name}")["servers"]) == len(self.servers))
 
     def add_target(self, folder, option=""):
         """Gives the option only after a refusal, as an operator does. Returns whether the option was needed."""
-        line = f"backup target add vault {folder} --key-file {self.site.folder}/key"
+        line = f"backup target create vault {folder} --key-file {self.site.folder}/key"
         if self.accepts(line):
             return False
         self.ovm(f"{line} {option}")
@@ -269,7 +269,7 @@ class Site:
 
     def add_plan(self, name, options):
         """The plan's own time is half a day away."""
-        self.pool.ovm(f"backup plan add {name} {options} --time-zone UTC --at {(time.gmtime().tm_hour + 12) % 24:02}:00")
+        self.pool.ovm(f"backup plan create {name} {options} --time-zone UTC --at {(time.gmtime().tm_hour + 12) % 24:02}:00")
 
     def any_machine(self):
         return self.chance.choice(sorted(self.machines))

@@ -261,7 +261,7 @@ class Site:
 
     def add_share(self, name):
         os.makedirs(f"{self.shares}/{name}")
-        self.ovm("storage", "add", f"{self.shares}/{name}", "--name", name)
+        self.ovm("storage", "create", f"{self.shares}/{name}", "--name", name)
 
     def add_more_shares(self):
         self.add_share("second")

@@ -137,7 +137,7 @@ def judge(descriptor, folder, ovm):
         files, expected = {}, lambda: {"XML": "broken"}
     pack(descriptor, files, folder)
     result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "--format", "raw", "-o", "json")
-    ovm("disk", "rm", "machine.ova")
+    ovm("disk", "delete", "machine.ova")
     if '"interfaces"' not in result.stdout:
         return "refused", result.stderr.strip().splitlines()[0]
     machine = json.loads(result.stdout)

@@ -44,7 +44,7 @@ def test_witness(server, witness, packages):
         witness.shell(command)
         until("the next agent", lambda: witness.agent() != former, pause=0.2)
     expect(server.shell("ovm server ls").count("witness"), 1)
-    server.shell(f"ovm server remove {witness.host}")
+    server.shell(f"ovm server delete {witness.host}")
     until("the end of the agent", lambda: witness.shell("! systemctl is-active ovm-agent"), pause=0.2)
     witness.shell("dpkg --purge ovm-witness")
 
@@ -87,20 +87,20 @@ def test(server, witness, packages):
         server.becomes("web01", "Running")
 
     with step(server.name, "a machine is backed up, and restored byte by byte"):
-        server.shell("mkdir /srv/backup; ovm backup target add local /srv/backup --compression off; ovm backup run web01")
+        server.shell("mkdir /srv/backup; ovm backup target create local /srv/backup --compression off; ovm backup run web01")
         server.shell("ovm backup restore $(ovm backup ls web01 -o name) --as copy; qemu-img compare small.qcow2 /OVS/disks/copy-disk1.img")
 
     with step(server.name, "repositories work in other folders too"):
         folders = ["/srv/disks", "/home/disks", "/mnt/disks", "/var/lib/disks"]
         for number, folder in enumerate(folders):
-            server.shell(f"mkdir {folder}; ovm storage add {folder} --name r{number}")
+            server.shell(f"mkdir {folder}; ovm storage create {folder} --name r{number}")
         server.shell("systemctl restart ovm-agent")
         for number, folder in enumerate(folders):
             server.shell(f"ovm disk import small.qcow2 --name d{number} --repository r{number}; ls {folder}/disks/d{number}.img")
 
     with step(server.name, "a full repository stays usable after a restart"):
         server.shell("ovm alert set --mail-to root@localhost")
-        server.shell("mkdir /full; mount -t tmpfs -o size=30M full /full; ovm storage add /full; ovm disk create junk --size 4M --repository full")
+        server.shell("mkdir /full; mount -t tmpfs -o size=30M full /full; ovm storage create /full; ovm disk create junk --size 4M --repository full")
         server.shell("cat /dev/zero >/full/disks/junk.img || systemctl restart ovm-agent")
         expect(server.ovm("storage show full")["status"], "ready")
 
@@ -110,7 +110,7 @@ def test(server, witness, packages):
 
     with step(server.name, "Debian's sendmail delivers the alert about the full repository, and a lost repository is reported"):
         until("the mail", lambda: server.shell("grep -i '^Subject: .*repository.* full' /var/mail/mail"), pause=0.5)
-        server.shell("ovm disk rm junk; umount /full")
+        server.shell("ovm disk delete junk; umount /full")
         until("the report", lambda: "ovm storage show full" in server.shell("ovm pool status"), pause=0.5)
         expect(server.shell("ovm doctor -o name || echo status $?").split(), ["storage", "status", "1"])
 

@@ -89,9 +89,9 @@ def pool_with_long_names(folder):
             f"disk create {disk} --size 16M",
             f"vm disk attach {off} {disk}",
             f"snapshot create {off} {long_name('snapshot', 80)}",
-            f"rule add {long_name('rule', 63)} --anti-affinity --soft --vm {MACHINE},{off},web01",
-            f"backup target add {long_name('target', 63)} {folder}/backups --sheet {folder}/sheet.txt",
-            f"backup plan add {long_name('plan', 63)} --all --at 02:00 --keep daily=7",
+            f"rule create {long_name('rule', 63)} --anti-affinity --soft --vm {MACHINE},{off},web01",
+            f"backup target create {long_name('target', 63)} {folder}/backups --sheet {folder}/sheet.txt",
+            f"backup plan create {long_name('plan', 63)} --all --at 02:00 --keep daily=7",
         ]:
             pool.run(*command.split())
     except BaseException:

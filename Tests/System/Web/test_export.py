@@ -60,7 +60,7 @@ def test_a_download_continues_and_never_accepts_wrong_bytes(pool, disks, tmp_pat
     pool.run("disk", "download", file["name"], "--to", saved)
 
     assert os.listdir(tmp_path) == ["disk"] and saved.read_bytes() == Path(disks[1]).read_bytes()
-    pool.run("disk", "rm", file["name"])
+    pool.run("disk", "delete", file["name"])
 
 
 def test_the_browser_saves_an_ova_file_that_the_pool_imports(tab, pool, disks, tmp_path):
@@ -81,7 +81,7 @@ def test_the_browser_saves_an_ova_file_that_the_pool_imports(tab, pool, disks, t
     pool.run("template", "import", tmp_path / "leaver.ova", "--name", "returned")
     for disk, copy in zip(disks, [volume for volume in volumes(pool) if volume.get("template") == "returned"], strict=True):
         compare(disk, copy["path"], "raw")
-    pool.run("template", "rm", "returned")
+    pool.run("template", "delete", "returned")
     page.get_by_role("button", name="Delete leaver-").click()
     page.get_by_role("dialog").get_by_role("button", name="Delete").click()
     expect(page.get_by_role("heading", name="Exports")).to_be_hidden()

@@ -29,7 +29,7 @@ def machines(pool):
     yield names
     for name in names:
         pool.run("vm", "stop", name, "--force", isChecked=False)
-        pool.run("vm", "rm", name, "--disks", "--yes", isChecked=False)
+        pool.run("vm", "delete", name, "--disks", "--yes", isChecked=False)
 
 
 def test_a_user_in_two_groups_creates_clones_and_gives_away(browser, pool, machines):
@@ -138,7 +138,7 @@ def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
     pool.run("vm", "set", "both01", "--preferred", first)
     pool.run("vm", "tag", "set", "both01", "stage=1")
     for rule in ("mine", "theirs"):
-        pool.run("rule", "add", rule, "--anti-affinity", "--soft", "--vm", "both02,both03")
+        pool.run("rule", "create", rule, "--anti-affinity", "--soft", "--vm", "both02,both03")
     screen = tab()
     page = screen.open("vms/both01/edit")
     memory, processors = page.get_by_label("Memory", exact=True), page.get_by_label("Virtual CPUs")
@@ -162,7 +162,7 @@ def test_the_form_undoes_no_change_of_somebody_else(tab, pool, machines):
     assert sent.value.post_data_json == {"preferredServers": [second, third], "addRules": ["mine"], "removeRules": []}
     assert shown(pool, "vm", "show", "both01")["tags"] == {"stage": "3"}
     for rule in ("mine", "theirs"):
-        pool.run("rule", "rm", rule)
+        pool.run("rule", "delete", rule)
     screen.check()
 
 
@@ -206,7 +206,7 @@ def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     events = page.evaluate("async () => (await (await fetch('/v1/events?last=200')).json()).events")
     reasons = {(event.get("target", "").removeprefix("vm "), event.get("reason")) for event in events}
     assert reasons >= {(name, "Umzug – 機房") for name in machines} | {("why0", "audit")}
-    pool.run("vm", "rm", "why*", "--yes")
+    pool.run("vm", "delete", "why*", "--yes")
     machines.clear()
     screen.check()
 
@@ -235,7 +235,7 @@ def test_a_group_gets_a_disk_limit(tab, pool):
 
     expect(page.get_by_role("row", name="frugal")).to_contain_text("of 3 GiB")
     assert shown(pool, "group", "show", "frugal")["diskLimitMiB"] == 3072
-    pool.run("group", "rm", "frugal")
+    pool.run("group", "delete", "frugal")
     screen.check()
 
 
@@ -251,12 +251,12 @@ def test_the_check_of_a_repository_finds_missing_and_unknown_files(tab, pool):
     expect(findings.locator("b").filter(has_text=re.compile("vanished$|stranger"))).to_have_count(2)
     disk.with_name("stranger.img").rename(disk)
     eventually(lambda: shown(pool, "disk", "show", "vanished")["status"] == "ready")
-    pool.run("disk", "rm", "vanished")
+    pool.run("disk", "delete", "vanished")
     screen.check()
 
 
 def test_a_second_repository_is_chosen_renamed_and_removed(tab, pool, tmp_path):
-    pool.run("storage", "add", str(tmp_path), "--name", "side")
+    pool.run("storage", "create", str(tmp_path), "--name", "side")
     pool.run("disk", "create", "model", "--size", "8M", "--repository", "main")
     screen = tab()
     page = screen.open("storage?tab=disks")
@@ -265,7 +265,7 @@ def test_a_second_repository_is_chosen_renamed_and_removed(tab, pool, tmp_path):
     dialog.get_by_role("button", name="Copy").click()
     expect(page.get_by_role("row", name=re.compile("^model-copy Ready.*side"))).to_be_visible()
     for name in ("model", "model-copy"):
-        pool.run("disk", "rm", name)
+        pool.run("disk", "delete", name)
 
     page.get_by_role("tab", name="Repositories").click()
     choose(page, "Actions for side", "Rename").get_by_label("New name").fill("aside")
@@ -277,7 +277,7 @@ def test_a_second_repository_is_chosen_renamed_and_removed(tab, pool, tmp_path):
 
 
 def test_a_rule_is_changed(tab, pool):
-    pool.run("rule", "add", "loose", "--anti-affinity", "--soft", "--vm", "web01,win2003")
+    pool.run("rule", "create", "loose", "--anti-affinity", "--soft", "--vm", "web01,win2003")
     screen = tab()
     page = screen.open("servers?tab=rules")
     page.get_by_role("button", name="Change rule loose").click()
@@ -286,7 +286,7 @@ def test_a_rule_is_changed(tab, pool):
 
     expect(page.get_by_role("dialog")).to_have_count(0)
     assert sorted(shown(pool, "rule", "show", "loose")["machines"]) == ["erp-db01", "web01"]
-    pool.run("rule", "rm", "loose")
+    pool.run("rule", "delete", "loose")
     screen.check()
 
 
@@ -301,5 +301,5 @@ def test_an_account_expires(tab, pool):
     expect(dialog).to_have_count(0)
     account = shown(pool, "account", "show", "visitor")
     assert ("expiresAt" in account, account["seesWholePool"]) == (True, False)
-    pool.run("account", "revoke", "visitor")
+    pool.run("account", "delete", "visitor")
     screen.check()

@@ -45,7 +45,7 @@ def test_a_user_sees_nothing_of_another_group(browser, pool):
     screen.check()
     context.close()
     for group in ("ward", "payroll"):
-        pool.run("vm", "rm", f"{group}01", "--yes")
+        pool.run("vm", "delete", f"{group}01", "--yes")
 
 
 def test_new_objects_get_the_chosen_group(small_pool, tmp_path):

@@ -15,7 +15,7 @@ def test_the_slider_shows_the_machines_of_each_moment(tab, pool):
     created = index()
     pool.run("vm", "rename", "moment-a", "moment-b")
     renamed = index()
-    pool.run("vm", "rm", "moment-b", "--yes")
+    pool.run("vm", "delete", "moment-b", "--yes")
     deleted = index()
     screen.open(f"vms?q=moment&at={created}")
     page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
@@ -97,7 +97,7 @@ def test_the_slider_opens_at_the_present_moment_before_the_server_answers(tab, p
     page.unroute("**/v1/pool/state?*")
     page.get_by_label("Entry of the log").fill(str(created))
     expect(page.locator(".rows-body .cell-name")).to_have_text(["slider-late"])
-    pool.run("vm", "rm", "slider-late")
+    pool.run("vm", "delete", "slider-late")
     screen.check()
 
 
@@ -127,8 +127,8 @@ def test_storage_tasks_and_people_have_earlier_moments_too(tab, pool):
     screen = tab()
     page = screen.open("vms")
     then = page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
-    pool.run("group", "rm", "moment-group")
-    pool.run("disk", "rm", "moment-disk")
+    pool.run("group", "delete", "moment-group")
+    pool.run("disk", "delete", "moment-disk")
     screen.open(f"vms?at={then}")
     page.wait_for_selector(".time-bar[aria-busy=false]")
 

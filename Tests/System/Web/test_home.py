@@ -36,7 +36,7 @@ def start_on(pool):
     yield start
     for name in names:
         pool.run("vm", "stop", name, "--force")
-        pool.run("vm", "rm", name, "--yes")
+        pool.run("vm", "delete", name, "--yes")
 
 
 def test_a_lost_server_is_one_card(tab, pool, start_on, halted):
@@ -142,7 +142,7 @@ def test_a_user_lands_on_his_machines_and_his_quota(browser, pool):
     screen.check()
     context.close()
     pool.run("vm", "stop", "studio01", "--force")
-    pool.run("vm", "rm", "studio01", "--yes")
+    pool.run("vm", "delete", "studio01", "--yes")
 
 
 def test_the_history_is_searched_by_the_server(tab, pool):

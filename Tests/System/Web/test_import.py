@@ -69,7 +69,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     assert Path(machine["requirements"]["diskPaths"][0]).read_bytes() == DISK
     screen.check()
     page.close()
-    pool.run("vm", "rm", "erp2", "--disks")
+    pool.run("vm", "delete", "erp2", "--disks")
 
 
 def test_a_failed_import_leaves_no_machine(tab, pool, tmp_path):
@@ -90,7 +90,7 @@ def test_a_failed_import_leaves_no_machine(tab, pool, tmp_path):
     eventually(lambda: "torn" not in pool.run("vm", "ls") + pool.run("disk", "ls"))
     assert packages(page) == [package]
     page.close()
-    pool.run("disk", "rm", package)
+    pool.run("disk", "delete", package)
 
 
 def test_a_file_that_is_refused(tab, pool, tmp_path):
@@ -100,7 +100,7 @@ def test_a_file_that_is_refused(tab, pool, tmp_path):
     page.get_by_role("button", name="Upload").click()
     expect(page.get_by_role("alert").filter(has_text="erp erp")).to_be_visible(timeout=15000)
     for name in packages(page):
-        pool.run("disk", "rm", name)
+        pool.run("disk", "delete", name)
 
 
 def test_a_template_from_several_files(tab, pool, tmp_path):
@@ -133,8 +133,8 @@ def test_a_template_from_several_files(tab, pool, tmp_path):
     expect(page.get_by_label("Set up the guest with cloud-init")).not_to_be_checked()
     screen.check()
     page.close()
-    pool.run("template", "rm", "erp-base")
-    pool.run("disk", "rm", "erp")
+    pool.run("template", "delete", "erp-base")
+    pool.run("disk", "delete", "erp")
 
 
 def test_the_hardware_of_a_machine(tab, pool):
@@ -155,7 +155,7 @@ def test_the_hardware_of_a_machine(tab, pool):
     expect(page.get_by_label("vm.cfg")).to_contain_text("viridian = 1")
     screen.check()
     page.close()
-    pool.run("vm", "rm", "win11")
+    pool.run("vm", "delete", "win11")
 
 
 def test_the_archive_of_a_large_disk(tab):

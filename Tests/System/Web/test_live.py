@@ -86,7 +86,7 @@ def test_a_viewer_gets_no_screen(tab, pool):
     expect(screen.open("vms/win2003/display").get_by_role("status")).to_contain_text("may not")
     screen.check()
     page.close()
-    pool.run("account", "revoke", "onlooker")
+    pool.run("account", "delete", "onlooker")
 
 
 @pytest.fixture

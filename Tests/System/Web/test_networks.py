@@ -40,7 +40,7 @@ def lab(pool):
     pool.run("template", "approve", "linux")
     yield
     pool.run("template", "approve", "linux", "--withdraw")
-    pool.run("network", "rm", "lab")
+    pool.run("network", "delete", "lab")
 
 
 @pytest.fixture
@@ -48,7 +48,7 @@ def flask(pool, lab):
     """The name of a machine that the test creates."""
     yield "flask"
     pool.run("vm", "stop", "flask", "--force", isChecked=False)
-    pool.run("vm", "rm", "flask", "--disks", "--yes", isChecked=False)
+    pool.run("vm", "delete", "flask", "--disks", "--yes", isChecked=False)
 
 
 def test_the_life_of_a_network(tab, pool, lab):

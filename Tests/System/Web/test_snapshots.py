@@ -40,16 +40,16 @@ def ledger(pool):
     await_tasks(pool)
     for name in {"ledger", "ledger-copy"} & set(pool.run("vm", "ls", "-o", "name").split()):
         pool.run("vm", "stop", name, "--force", isChecked=False)
-        pool.run("vm", "rm", name, "--disks")
+        pool.run("vm", "delete", name, "--disks")
     await_tasks(pool)
     pool.run("storage", "empty-bin", "main")
 
 
 @pytest.fixture
 def second(pool, tmp_path):
-    pool.run("storage", "add", str(tmp_path), "--name", "second")
+    pool.run("storage", "create", str(tmp_path), "--name", "second")
     yield tmp_path
-    pool.run("storage", "rm", "second")
+    pool.run("storage", "delete", "second")
 
 
 def test_a_snapshot_from_its_creation_to_its_deletion(tab, pool, ledger):

@@ -95,7 +95,7 @@ def test_a_second_disk(tab, pool):
     page.get_by_role("button", name="Attach").first.click()
     expect(dialog.locator("option", has_text="spare,")).to_contain_text("formerly win2003")
     dialog.get_by_role("button", name="Cancel").click()
-    pool.run("disk", "rm", "spare")
+    pool.run("disk", "delete", "spare")
     screen.check()
 
 
@@ -116,7 +116,7 @@ def test_a_new_disk(tab, pool):
     page.get_by_role("button", name="Attach").first.click()
     dialog.get_by_label("Disk", exact=True).select_option("A new disk")
     expect(dialog.get_by_label("Name", exact=True)).to_have_value("win2003-data-2")
-    pool.run("disk", "rm", "win2003-data")
+    pool.run("disk", "delete", "win2003-data")
 
 
 def test_import(tab, pool, tmp_path):
@@ -136,7 +136,7 @@ def test_import(tab, pool, tmp_path):
     page.get_by_role("button", name="Delete old", exact=True).click()
     dialog.get_by_role("button", name="Delete").click()
     expect(page.get_by_role("button", name="Make a disk")).to_have_count(0)
-    pool.run("disk", "rm", "old-disk")
+    pool.run("disk", "delete", "old-disk")
     screen.check()
 
 
@@ -180,7 +180,7 @@ def test_sizes_with_units(browser, imagined):
 def test_the_bin_and_the_limit(tab, pool):
     """With a real pool."""
     pool.run("disk", "create", "binned", "--size", "8M")
-    pool.run("disk", "rm", "binned")
+    pool.run("disk", "delete", "binned")
     screen = tab()
     page = screen.open("storage?tab=repositories")
 
@@ -204,7 +204,7 @@ def test_the_bin_and_the_limit(tab, pool):
     page.get_by_label("Name", exact=True).fill("rescued")
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("row", name="rescued")).to_be_visible()
-    pool.run("disk", "rm", "rescued")
+    pool.run("disk", "delete", "rescued")
     page.get_by_role("tab", name="Repositories").click()
     choose("Deleted disks").get_by_role("button", name="Empty the bin").click()
     with page.expect_response(lambda answer: answer.request.method == "DELETE" and answer.ok):
@@ -222,8 +222,8 @@ def test_the_adoption_of_oracle_vm_3(tab, pool, tmp_path):
         "name = '1a'\nOVM_simple_name = 'Payroll #2'\nmemory = 64\nbootloader = '/usr/bin/pygrub'\nvif = ['bridge=10aabbccdd']\n"
         f"disk = ['file:/OVS/Repositories/{second.name}/VirtualDisks/1.img,xvda,w']\n"
     )
-    pool.run("storage", "add", str(first), "--name", "oracle1")
-    pool.run("storage", "add", str(second), "--name", "oracle2")
+    pool.run("storage", "create", str(first), "--name", "oracle1")
+    pool.run("storage", "create", str(second), "--name", "oracle2")
     screen = tab()
     page = screen.open("storage?tab=repositories")
     page.get_by_role("button", name="Actions for oracle1").click()
@@ -244,7 +244,7 @@ def test_the_adoption_of_oracle_vm_3(tab, pool, tmp_path):
 
     configuration = pool.run("vm", "show", "Payroll-2", "--config")
     assert "bridge=xenbr0" in configuration and str(second) in configuration
-    pool.run("vm", "rm", "Payroll-2", "--disks")
+    pool.run("vm", "delete", "Payroll-2", "--disks")
     for name in ["oracle1", "oracle2"]:
-        pool.run("storage", "rm", name)
+        pool.run("storage", "delete", name)
     screen.check()

@@ -64,7 +64,7 @@ def open_drawer(page):
 def check_arrival(page, pool, file, name):
     expect(page.get_by_role("row", name=name)).to_contain_text("Ready", timeout=30_000)
     assert read(page, f"volumes/{name}")["sha256"] == hashlib.sha256(file.read_bytes()).hexdigest()
-    pool.run("iso", "rm", name)
+    pool.run("iso", "delete", name)
 
 
 def test_cancel_ends_the_request_and_the_task(tab, file):
@@ -224,7 +224,7 @@ def test_the_drawer_cancels_a_task_and_shows_a_failure(tab, pool):
     failed.get_by_role("button", name="Dismiss").click()
     expect(failed).to_have_count(0)
     pool.run("vm", "stop", "drawn", "--force")
-    pool.run("vm", "rm", "drawn", "--yes")
+    pool.run("vm", "delete", "drawn", "--yes")
     screen.check()
 
 

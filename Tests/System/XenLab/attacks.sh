@@ -66,7 +66,7 @@ swaps_late() {
 needs "the server boots" './boot.sh up 1'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"'
 needs "the server mounts NFS from itself" 'in_dom0 "serve_nfs; mount_nfs 1; modprobe tun; truncate -s 4M /disk/secret"'
-needs "a pool is created" 'found; start_agent; pool storage add /nfs --name main'
+needs "a pool is created" 'found; start_agent; pool storage create /nfs --name main'
 needs "a user gets two networks" 'pool group create shop; logs_in; ssh-keygen -q -t ed25519 -N "" -f "$work/key"
   pool network create lan --bridge xenbr0 --everyone; pool network create vlan --vlan 20 --range 10.0.20.50-250/24 --group shop
   until_true $PATIENCE "pool storage show main -o json | grep -q canClone"'
@@ -83,7 +83,7 @@ for type in pv pvh hvm; do
   step "$type: all devices, and no process of root" "as_user has_all_devices $type; has_no_new_root
     in_dom0 'device_models | wc -l' | grep -x $([ $type = hvm ] && echo 1 || echo 0); pool vm stop own-$type --force"
 done
-step "the user cannot choose a QEMU of root" 'disk=$(path own-pv-b); pool vm rm own-pv
+step "the user cannot choose a QEMU of root" 'disk=$(path own-pv-b); pool vm delete own-pv
   for line in "vfb = [\"vnc=1\"]" "guest_agent = 1" "bootloader = \"pygrub\"" "disk = [\"$disk,qcow2,xvda,w\"]" \
     "disk = [\"$disk,raw,xvda,w!\"]" "disk = [\"vdev=xvda,backendtype=qdisk,target=$disk\"]" \
     "disk = [\"vdev=xvda,devtype=cdrom,backendtype=qdisk,target=\"]"; do as_user is_refused "$line"; done'

@@ -35,7 +35,7 @@ writer() {
 # is_moment COPY FROM TO: the disks of the machine COPY show one moment, at which there were FROM to TO blocks. It is deleted then.
 is_moment() {
   in_dom0 "set -- $(paths "$1"); head -c 512 \$1 > /host/first; head -c 512 \$2 > /host/second; cat \$3 > /host/third"
-  pool vm rm "$1" --disks
+  pool vm delete "$1" --disks
   python3 - "$SHARE" "$2" "$3" <<'PYTHON'
 import sys
 first, second, third, random = (open(f"{sys.argv[1]}/{name}", "rb").read() for name in ("first", "second", "third", "random"))
@@ -60,7 +60,7 @@ snapshots() {
   pool snapshot create "$1" moment
   to=$(blocks "$1")
   pool snapshot clone "$1" moment copy
-  pool snapshot rm "$1" moment
+  pool snapshot delete "$1" moment
   is_moment copy "$from" "$to"
 }
 # restores NAME: restores the last backup as the machine `copy`. Its kernel is a file of the server, so that needs a confirmation.
@@ -118,9 +118,9 @@ needs "a thin pool and XFS" 'in_dom0 "modprobe -a dm-thin-pool xfs fuse; lvm vgc
   mkdir -p /disk/xfs /disk/plain /disk/target; mount -t xfs /dev/vg0/files /disk/xfs"'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'
-needs "a backup target in a folder" 'pool backup target add safe /disk/target --compression off --sheet "$work/sheet"; pool backup target ls'
+needs "a backup target in a folder" 'pool backup target create safe /disk/target --compression off --sheet "$work/sheet"; pool backup target ls'
 needs "three repositories" 'for pair in xfs=/disk/xfs thin=vg0/thin plain=/disk/plain; do
-    pool storage add ${pair#*=} --name ${pair%=*}; until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"
+    pool storage create ${pair#*=} --name ${pair%=*}; until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"
   done'
 
 # --- The repositories ---
@@ -136,7 +136,7 @@ lives() {
   step "$1: the agent is killed in a backup" "survives_kill $1"
   [ "$1" != plain ] || step "$1: the temporary store is full" overflows
   step "$1: a backup after a power-off" "pool vm stop $1 --force; backs_up $1 $3"
-  step "$1: the base goes with its disk" "pool vm rm $1; for name in a b c; do pool disk rm $1-\$name; done
+  step "$1: the base goes with its disk" "pool vm delete $1; for name in a b c; do pool disk delete $1-\$name; done
     until_true $PATIENCE 'in_dom0 \"! { ls -A /disk/xfs/.bases /var/lib/ovm/captures; lvm lvs; } 2>&1 | grep -E \\\"json|\\.base-\\\"\"'"
 }
 lives xfs no-base changes

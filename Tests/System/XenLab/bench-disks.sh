@@ -37,7 +37,7 @@ turn_of_ovm() {
 
 needs "the server boots" './boot.sh up 1'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"'
-needs "a pool is created" 'found; start_agent; in_dom0 "mkdir /disk/main"; pool storage add /disk/main'
+needs "a pool is created" 'found; start_agent; in_dom0 "mkdir /disk/main"; pool storage create /disk/main'
 needs "the machine is defined" 'for name in a b; do pool disk create $name --repository main --size ${mebibytes}M; done
   machine guest pvh "" "cpu_weight = 1
 disk = [\"/disk/main/disks/a.img,raw,xvda,w\", \"/disk/main/disks/b.img,raw,xvdb,w\"]"

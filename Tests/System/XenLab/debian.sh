@@ -69,7 +69,7 @@ continues() {
     sudo dd if=/dev/xvdz bs=2048 skip=16 count=1 iflag=direct | grep -ac cidata'
   echo "the same boot, $(cat "$work/$1.boot")"
 }
-removes() { pool vm stop "$1" || [ $? = 4 ]; becomes "$1" PoweredOff; rests "$1"; pool vm rm "$1" --disks; }
+removes() { pool vm stop "$1" || [ $? = 4 ]; becomes "$1" PoweredOff; rests "$1"; pool vm delete "$1" --disks; }
 # lives NAME TYPE: the steps of a machine that has been started.
 lives() {
   needs "$2: ssh logs in" "logs_in $1"
@@ -110,7 +110,7 @@ needs "a pool is created" 'found; start_agent 1'
 needs "the second server joins" 'joins 2'
 pool_file
 needs "a VLAN and a repository are added" 'pool network create shop --vlan 20 --range 10.0.20.50-250/24 --gateway 10.0.20.1
-  pool storage add /nfs/pool; until_true $PATIENCE "pool network ls | grep \"^shop .* 2 of 2 \""
+  pool storage create /nfs/pool; until_true $PATIENCE "pool network ls | grep \"^shop .* 2 of 2 \""
   until_true $PATIENCE "pool storage ls | grep -w ready"'
 
 if wants pvh; then

@@ -108,7 +108,7 @@ needs "four servers boot" './boot.sh up 4; in_dom0 -$nas serve_nfs'
 needs "the units are installed" 'install_units 1; install_units 2 & second=$!; install_units 3; wait $second'
 needs "a pool is created" 'found; start_agent 1'
 needs "two servers join" 'joins 2; joins 3; pool_file'
-needs "the pool gets NFS and leases" 'pool storage add /nfs --name nas
+needs "the pool gets NFS and leases" 'pool storage create /nfs --name nas
   until_true $PATIENCE "pool pool set --ha-lease $LEASE --ha-slots nas"'
 needs "protected machines write" '
   for name in $machines; do

@@ -53,7 +53,7 @@ needs "the second server joins" 'joins 2'
 pool_file
 needs "five local repositories" 'for triple in near=/disk/near=1 other=/disk/other=1 small=/disk/small=1 thin=vg0/thin=1 far=/disk/far=2; do
     IFS== read -r name location id <<<"$triple"
-    pool storage add $location --name $name --server xen$id; until_true $PATIENCE "pool storage show $name -o json | grep -q canClone"
+    pool storage create $location --name $name --server xen$id; until_true $PATIENCE "pool storage show $name -o json | grep -q canClone"
   done'
 needs "a guest writes" 'for pair in a=2M c=96M; do pool disk create ${pair%=*} --size ${pair#*=} --repository near; done
   in_dom0 -1 "dd if=/host/random of=$(disk c path) bs=1M seek=10 conv=notrunc,fsync 2>/dev/null"

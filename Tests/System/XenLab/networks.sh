@@ -72,7 +72,7 @@ if wants filter; then
     done
     fails pool network create taken --vlan 30; in_dom0 -1 "ping -c1 -w10 10.0.30.2"
     in_dom0 -1 "ip link del xenbr0.30"; ready taken 1; in_dom0 -2 "[ \$(ip -d -o link | grep -c \"802.1Q id 30\") = 1 ]"
-    pool network show taken | grep -o "xen2.*uses VLAN 30 itself, on xenbr0.30"; pool network rm taken >/dev/null'
+    pool network show taken | grep -o "xen2.*uses VLAN 30 itself, on xenbr0.30"; pool network delete taken >/dev/null'
   step "the check passes" 'pool network check db; pool network check shop'
   step "the check finds a missing VLAN" './boot.sh limit 2 20 0; refuses "^Frames do not.*VLAN 20" network check shop'
   step "the check finds a small MTU" './boot.sh limit 2 20 1517; refuses "^Large frames do not" network check shop'
@@ -108,7 +108,7 @@ if wants filter; then
     until_true $PATIENCE "pool event ls | grep \"has restored them\""; pool event ls | grep -o "The network filters of.*"'
   step "a trusted guest can forge all kinds" 'pool vm nic set forger 0 --trusted; leaks one; leaks two; [ "$(got two forged.*eth1)" = 0 ]
     echo "two has $(got two forged) forged frames"'
-  needs "the forger is removed" 'pool vm stop forger --force; pool vm rm forger --yes'
+  needs "the forger is removed" 'pool vm stop forger --force; pool vm delete forger --yes'
 
   # Linux announces itself after a migration, unless ARP is off. The first migration needs the old entry in the target's bridge deleted, and
   # the second one needs the switch to learn the new port.
@@ -127,9 +127,9 @@ if wants filter; then
     inside two "ip link set eth2 up; ip addr add 192.168.7.9/24 dev eth2; busybox arping -U -c2 -I eth2 192.168.7.9"
     until_true $PATIENCE "pool vm ls --address 192.168.7.9 | grep ^two"; pool vm nic detach two 0; rests two
     pool vm ls | grep "^two .*192.168.7.9"'
-  step "a network in use is not deleted" 'refuses one network rm db'
-  step "the guests are removed" 'pool vm stop one two --force --yes; for name in one two; do pool vm rm $name --yes; done
-    pool network rm open; pool network rm db'
+  step "a network in use is not deleted" 'refuses one network delete db'
+  step "the guests are removed" 'pool vm stop one two --force --yes; for name in one two; do pool vm delete $name --yes; done
+    pool network delete open; pool network delete db'
 fi
 
 if wants hvm; then
@@ -145,10 +145,10 @@ if wants hvm; then
     in_dom0 -1 "[ \$(cat /sys/class/net/$port/statistics/rx_packets) = 0 ]
       nft list counter netdev ovm_$port-emu mac-address | grep -o \"packets [1-9][0-9]*\""'
   step "it can forge when it is trusted" 'pool vm nic set emulated 0 --trusted; leaks three; echo "$(got three forged) forged frames"'
-  step "both guests are removed" 'pool vm stop emulated three --force --yes; for name in emulated three; do pool vm rm $name --yes; done'
+  step "both guests are removed" 'pool vm stop emulated three --force --yes; for name in emulated three; do pool vm delete $name --yes; done'
 fi
 
-step "no device and no table is left" 'pool network rm shop; for id in $servers; do until_true $PATIENCE "[ \$(own $id) = 0 ]"; done'
+step "no device and no table is left" 'pool network delete shop; for id in $servers; do until_true $PATIENCE "[ \$(own $id) = 0 ]"; done'
 
 echo "$failures failures, $SECONDS s"
 [ $failures = 0 ]

@@ -205,7 +205,7 @@ step "an unmanaged domain is counted, not touched" '
 step "everything is deleted" 'for name in $(pool vm ls -o name); do
     rests $name
     case $(of $name status) in Running | Paused) pool vm stop $name --force ;; esac
-    pool vm rm $name
+    pool vm delete $name
   done
   [ "$(in_dom0 "xl list | wc -l")" = 2 ]'
 step "the agent stops normally" 'in_dom0 "kill -TERM $(agent); until_true $PATIENCE \"! kill -0 $(agent) 2>/dev/null\"; tail -1 /var/log/ovm/ovm.log" | grep "virtual machines keep running"'

@@ -54,11 +54,11 @@ step "no writer to the disk below a volume" 'pool vm set logical --preferred xen
 step "a write passes Domain-0 at once" 'server=1; counts_on first
   in_dom0 -1 "grep -qx ovm.disk.\$(xl domid first).51712 /sys/block/dm-*/dm/name; types first \"put unflushed\" \"has put unflushed\""
   grep -aq unflushed "$RUN/san4.disk"'
-step "the pool deletes no disk of the SAN" 'pool vm stop first beside --force --yes; pool vm rm beside --disks; grep -aq beside-4 "$RUN/san4.disk"'
+step "the pool deletes no disk of the SAN" 'pool vm stop first beside --force --yes; pool vm delete beside --disks; grep -aq beside-4 "$RUN/san4.disk"'
 step "a new pool brings the machines back" 'pool vm ls -o name > "$work/before"
-  in_dom0 -1 "mkdir /disk/main"; pool storage add /disk/main --server xen1
+  in_dom0 -1 "mkdir /disk/main"; pool storage create /disk/main --server xen1
   until_true $PATIENCE "in_dom0 -1 \"[ \\\$(ls /disk/main/.ovm | wc -l) = $(wc -l < "$work/before") ]\""
-  lose_pool; pool storage add /disk/main --take-over; until_true $PATIENCE "pool storage show main -o json | grep -q canClone"
+  lose_pool; pool storage create /disk/main --take-over; until_true $PATIENCE "pool storage show main -o json | grep -q canClone"
   adopts main; pool vm ls -o name | diff "$work/before" -; starts first'
 
 echo "$failures failures, $SECONDS s"

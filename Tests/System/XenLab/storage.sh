@@ -33,10 +33,10 @@ plant() { in_dom0 "[ $1 != thin ] || lvm lvcreate -V 4M -T vg0/thin -n $2; echo 
 owns() {
   plant "$1" "$1-ledger"
   for _ in 1 2; do refuses "already exists" disk create "$1-ledger" --size 8M --repository "$1"; done
-  pool disk rm "$1-ledger"
+  pool disk delete "$1-ledger"
   in_dom0 "grep -q PRECIOUS $(place_of "$1" "$1-ledger")"
   pool storage adopt "$1" --file "$(place_of "$1" "$1-ledger")"
-  pool disk rm "$1-ledger"
+  pool disk delete "$1-ledger"
   in_dom0 "[ ! -e $(place_of "$1" "$1-ledger") ]"
   pool disk restore "$1-ledger"
   begins "$1-ledger" PRECIOUS
@@ -48,7 +48,7 @@ has_one_writer() {
   machine "$1-rival" pv "" "disk = [\"/disk/$1.link,raw,xvda,w\"]"
   refuses guest vm start "$1-rival"
   until_true $PATIENCE "pool disk show $1-b | grep $1-rival"
-  pool vm rm "$1-rival" --disks
+  pool vm delete "$1-rival" --disks
 }
 # is_uncached NAME: a write without a flush passes Domain-0 at once.
 is_uncached() {
@@ -67,7 +67,7 @@ clones_one_moment() {
     first=$(number moment-disk1) second=$(number moment-disk2)
     echo -n "$first/$second "
     [ $((first - second)) = 0 ] || [ $((first - second)) = 1 ]
-    pool vm rm moment --disks > /dev/null
+    pool vm delete moment --disks > /dev/null
   done > "$work/pairs"
   in_dom0 "! grep -qx 1 /sys/block/dm-*/dm/suspended"
   pool vm stop "$1-pair" --force
@@ -93,7 +93,7 @@ needs "a guest without disks runs" 'machine guest pv; pool vm start guest; becom
 lives() {
   local name=$1 clones=true
   [ "$name" != slow ] || clones=false
-  step "$name: added" "pool storage add $2 --name $name
+  step "$name: added" "pool storage create $2 --name $name
     until_true $PATIENCE 'pool storage show $name -o json | grep -q canClone'
     pool storage show $name -o json | python3 -c 'import json, sys; found = json.load(sys.stdin); print(found[\"freeMiB\"], \"MiB free, clones:\", found[\"canClone\"])' | grep -i 'clones: $clones'"
   step "$name: a disk is made" "pool disk create $name-a --size 40M --repository $name
@@ -106,7 +106,7 @@ lives() {
   step "$name: cloned while the guest runs" "pool disk clone $name-b $name-c; begins $name-c $name"
   step "$name: larger while the guest runs" "pool disk resize $name-b --size 64M; until_true $PATIENCE 'writes $name-again; seen 64'"
   step "$name: detached, with the guest's data" "pool vm disk detach guest xvda; rests guest; begins $name-b $name-again; begins $name-a original"
-  step "$name: deleted" "pool disk rm \$(pool disk ls --repository $name -o name); [ -z \"\$(pool disk ls --repository $name -o name)\" ]
+  step "$name: deleted" "pool disk delete \$(pool disk ls --repository $name -o name); [ -z \"\$(pool disk ls --repository $name -o name)\" ]
     in_dom0 'ls -A $3'"
   step "$name: a foreign file stays" "owns $name"
   ! $clones || step "$name: a clone shows one moment" "clones_one_moment $name"
@@ -117,7 +117,7 @@ lives slow /nfs/slow '/nfs/slow/disks /nfs/slow/.bin'
 
 step "a disk is copied from NFS to the thin pool" 'pool disk create old --size 40M --repository slow
   in_dom0 "echo moved | dd of=$(path old) bs=512 conv=sync,notrunc,fsync 2>/dev/null"
-  pool disk clone old new --repository thin; begins new moved; pool disk rm old; path new'
+  pool disk clone old new --repository thin; begins new moved; pool disk delete old; path new'
 step "the check finds nothing" 'pool storage check; pool storage check -o json | python3 -c "
 import json, sys
 found = json.load(sys.stdin)[\"repositories\"]
@@ -135,7 +135,7 @@ step "a boot loader reads the disk" 'in_dom0 "modprobe xen-blkfront"
     "printf \"kernel /img/vmlinux\\0ramdisk /img/guest.cpio.gz\\0args console=hvc0 quiet\\0\" > \$out" > "$work/loader"
   chmod 755 "$work/loader"; ./copy-in.sh 1 "$work/loader" /disk
   printf "%s\n" "name = \"loaded\"" "memory = 112" "bootloader = \"/disk/loader\"" "disk = [\"$(path new),raw,xvda,w\"]" > "$work/loaded.cfg"
-  pool vm create -f "$work/loaded.cfg"; pool vm start loaded; pool vm stop loaded --force; pool vm rm loaded
+  pool vm create -f "$work/loaded.cfg"; pool vm start loaded; pool vm stop loaded --force; pool vm delete loaded
   in_dom0 "grep resumed /disk/loader-saw"'
 
 # --- The loss of the pool ---
@@ -146,7 +146,7 @@ step "the storage alone is enough" 'for name in thin fast; do pool template crea
   until_true $PATIENCE "in_dom0 \"grep -q slow-last /nfs/slow/.ovm/machine-* && grep -q fast-base /nfs/fast/.ovm/template-*\""
   lose_pool
   for pair in thin=vg0/thin fast=/nfs/fast slow=/nfs/slow; do
-    refuses "another pool" storage add ${pair#*=} --name ${pair%=*}; pool storage add ${pair#*=} --name ${pair%=*} --take-over
+    refuses "another pool" storage create ${pair#*=} --name ${pair%=*}; pool storage create ${pair#*=} --name ${pair%=*} --take-over
     until_true $PATIENCE "pool storage show ${pair%=*} -o json | grep -q canClone"; adopts ${pair%=*}
   done
   inventory | diff "$work/before" -; pool storage check; pool vm start thin-pair; pool vm stop thin-pair --force; wc -l < "$work/before"'

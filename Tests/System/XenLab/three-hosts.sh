@@ -63,7 +63,7 @@ step "the pool accepts a write" 'pool vm tag set $stays while cut; echo accepted
 step "link repaired: nothing is lost" '
   ./boot.sh join $cut; until_true $PATIENCE "reachable $cut"; becomes $stays Running; server=$cut
   [ "$(domain $stays)" = "$(cat "$work/domain")" ]; [ "$(of $stays epoch)" = "$(cat "$work/epoch")" ]
-  pool vm tag get $stays while | grep -q cut; counts_on $stays'
+  pool vm tag show $stays while | grep -q cut; counts_on $stays'
 step "all servers have the same state" 'pool pool status'
 
 echo "$failures failures, $SECONDS s"

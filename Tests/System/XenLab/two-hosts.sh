@@ -45,7 +45,7 @@ needs "both servers are reachable" 'until_true $PATIENCE "pool pool status | gre
 
 # Without automatic starts, `once` sees the end of each migration.
 needs "PVH: started" 'machine pvh pvh "" "vif = [\"bridge=xenbr0\"]"; pool vm set pvh --autostart off; pool vm start pvh; becomes pvh Running; server=$(place pvh); counts_on pvh'
-step "PVH: the migration is checked first" 'pool vm migrate pvh --to xen$(other $(place pvh)) --check; is pvh Running'
+step "PVH: the migration is checked first" 'pool vm migrate pvh --to xen$(other $(place pvh)) --dry-run; is pvh Running'
 step "PVH: migrates while it runs" 'moves pvh'
 step "PVH: migrates back" 'moves pvh'
 thorough "PVH: pauses, continues and reboots" 'server=$(place pvh); pool vm pause pvh; becomes pvh Paused; pool vm unpause pvh; becomes pvh Running; counts_on pvh; pool vm reboot pvh; becomes pvh Running; counts_on pvh'

@@ -75,7 +75,7 @@ boots() {
   local status=0
   reaches "$1" "$2" > "$work/reached" || status=$?
   pool vm stop "$1" --force --yes
-  pool vm rm "$1" --yes
+  pool vm delete "$1" --yes
   cat "$work/reached"
   return $status
 }
@@ -89,7 +89,7 @@ needs "a server boots" './boot.sh up 1; free_clocks; in_dom0 "modprobe tun"'
 needs "the program is copied" './run-binary.sh 1 "$program" --version
   ./copy-in.sh 1 "$work"/{windows,standard,empty}.img "$work/installer.iso" /disk'
 needs "a pool is created" found
-needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage add /disk/repository
+needs "the agent starts" 'start_agent; in_dom0 "mkdir /disk/repository"; pool storage create /disk/repository
   until_true $PATIENCE "pool storage ls | grep -w ready"'
 needs "the OVA is imported" 'pool vm import "$work/debian.ova" --name debian --map-network "VM Network=xenbr0"
   pool vm show debian --config | grep -E "uefi|ovmf"'

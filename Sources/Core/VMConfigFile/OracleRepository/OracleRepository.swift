@@ -133,7 +133,7 @@ package struct OracleRepository: Hashable, Sendable {
             Problem(
                 path: folder,
                 message: """
-                    \(folder) is a repository of Oracle VM 3. If it is a mount point, run `ovm storage add \(location)/\(folder)`, and \
+                    \(folder) is a repository of Oracle VM 3. If it is a mount point, run `ovm storage create \(location)/\(folder)`, and \
                     adopt that repository. Otherwise move the folder out of \(location) first.
                     """)
         }

@@ -131,18 +131,18 @@ struct OracleVM3Reader {
         guard copies.isEmpty else {
             return """
                 The repositories \(copies.joined(separator: " and ")) have the same identifier \(identifier). \
-                Remove the copy with `ovm storage rm`.
+                Remove the copy with `ovm storage delete`.
                 """
         }
         let advice = """
             This server sees no repository of the pool with the identifier \(identifier). Mount that repository, and add it with \
-            `ovm storage add PATH`.
+            `ovm storage create PATH`.
             """
         guard own.identifier == nil else { return advice }
         return "\(advice) If it is this repository, write the line `OVS_REPO_UUID=\(identifier)` into \(own.location)/.ovsrepo."
     }
 
-    /// Makes a volume of a file. A shared disk belongs to no machine, so that `ovm vm rm --disks` keeps it.
+    /// Makes a volume of a file. A shared disk belongs to no machine, so that `ovm vm delete --disks` keeps it.
     private mutating func claim(
         _ file: OracleRepository.File, at spot: Spot, as disk: DiskConfiguration, of machine: inout OracleRepository.Machine,
         isTemplate: Bool

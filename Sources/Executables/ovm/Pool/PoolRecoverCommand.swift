@@ -32,7 +32,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             reach another server, or if another server still writes to the shared storage. If this server has frozen its virtual \
             machines, reboot it first. After the recovery, the command starts the agent, or prints how to start it.
 
-            6. Run `ovm server declare-dead` and `ovm server remove` for every server except the chosen one. Until all are declared \
+            6. Run `ovm server declare-dead` and `ovm server delete` for every server except the chosen one. Until all are declared \
             dead, the pool starts no virtual machine by itself.
 
             To add a removed server again, boot it and move its old data aside: `mv /var/lib/ovm /var/lib/ovm.old`. Then run `ovm pool \

@@ -8,7 +8,7 @@ enum AccountWords {
         does not expire.
         """,
         .accountExists: """
-        There is already an account named {account}. => Choose another name, or delete that account first[: `ovm account revoke \
+        There is already an account named {account}. => Choose another name, or delete that account first[: `ovm account delete \
         {account}`].{@account-revoke {account}}
         """,
         .accountExpiryChanged: "Account {account} {seconds?expires in {seconds:span}|no longer expires}.",
@@ -23,12 +23,12 @@ enum AccountWords {
         {account}}
         """,
         .accountHasTooManyTokens: """
-        Account {account} has reached its limit of {limit} tokens. => Remove one first[: `ovm account token rm NUMBER --account \
+        Account {account} has reached its limit of {limit} tokens. => Remove one first[: `ovm account token delete NUMBER --account \
         {account}`].{@account-token-rm}
         """,
         .accountInTooManyGroups: "An account can be in at most {limit} groups, but this one would be in {count}. => Choose fewer groups.",
         .accountLimitReached:
-            "The pool has reached its limit of {limit} accounts. => Delete an account first[: `ovm account revoke NAME`].{@account-revoke}",
+            "The pool has reached its limit of {limit} accounts. => Delete an account first[: `ovm account delete NAME`].{@account-revoke}",
         .accountNameInvalid: """
         This account name is not allowed. => Use 1 to 64 letters, digits, dots, hyphens or underscores, or a mail address of that length.
         """,
@@ -93,11 +93,11 @@ enum AccountWords {
         --remove-group {group}`].{@account-set {account}}
         """,
         .groupHasTemplates: """
-        Group "{group}" still has templates: "{template}". => Delete each of them first[: `ovm template rm {template}`].{@template-rm \
+        Group "{group}" still has templates: "{template}". => Delete each of them first[: `ovm template delete {template}`].{@template-rm \
         {template}}
         """,
         .groupHasVolumes: """
-        Group "{group}" still has disks or ISO files: "{volume}"{rest? and {rest} more}. => Delete each of them first[: `ovm disk rm \
+        Group "{group}" still has disks or ISO files: "{volume}"{rest? and {rest} more}. => Delete each of them first[: `ovm disk delete \
         {volume}`].{@disk-rm {volume}}
         """,
         .groupIsAmbiguous:
@@ -197,11 +197,11 @@ enum AccountWords {
         edit`|“Configuration”], or ask a manager.{@vm-edit}
         """,
         .shareOfMachinesUsed: """
-        Your group or account has used its share of the pool's virtual machines. => Delete a machine[ with `ovm vm rm`], or ask a \
+        Your group or account has used its share of the pool's virtual machines. => Delete a machine[ with `ovm vm delete`], or ask a \
         manager.{@vm-rm}
         """,
         .shareOfRulesUsed: """
-        Your group or account has used its share of the pool's placement rules. => Delete a rule[ with `ovm rule rm`], or ask a \
+        Your group or account has used its share of the pool's placement rules. => Delete a rule[ with `ovm rule delete`], or ask a \
         manager.{@rule-rm}
         """,
         .shareOfStorageTasksUsed: """
@@ -209,15 +209,15 @@ enum AccountWords {
         ask a manager.{@task-ls}
         """,
         .shareOfTagsUsed: """
-        Your group or account has used its share of the pool's space for tags. => Delete tags[ with `ovm vm tag rm`], or ask a \
+        Your group or account has used its share of the pool's space for tags. => Delete tags[ with `ovm vm tag delete`], or ask a \
         manager.{@vm-tag-rm}
         """,
         .shareOfTemplatesUsed: """
-        Your group or account has used its share of the pool's templates. => Delete a template[ with `ovm template rm`], or ask a \
+        Your group or account has used its share of the pool's templates. => Delete a template[ with `ovm template delete`], or ask a \
         manager.{@template-rm}
         """,
         .shareOfVolumesUsed: """
-        Your group or account has used its share of the pool's disks and ISO files. => Delete a disk[ with `ovm disk rm`], or ask a \
+        Your group or account has used its share of the pool's disks and ISO files. => Delete a disk[ with `ovm disk delete`], or ask a \
         manager.{@disk-rm}
         """,
         .singleSignOnChanged: "Account {account} {removed?is no longer allowed to use single sign-on|can now log in with single sign-on}.",

@@ -12,13 +12,13 @@ enum AgentWords {
         .clientDisconnected: "the client has disconnected",
         .dataDiffersFromMajority: """
         This server ({server}) has pool data that differs from the data of the majority ({majority}). The difference was found at log \
-        entry {index}. Copy this server's data directory for analysis. Then run `ovm server remove {server}` on another server. Then, on \
+        entry {index}. Copy this server's data directory for analysis. Then run `ovm server delete {server}` on another server. Then, on \
         {server}, rename the data directory and run `ovm pool join`.
         """,
         .dataDiffersFromMaster: """
         The pool data on this server ({server}) differs from the data on the master (server {master}), at log entry {index}. The pool \
         cannot tell which data is correct. Save a copy of each server's data directory for analysis. To continue with the master's data, \
-        run `ovm server remove {server}` on another server. Then, on {server}, rename the data directory and run `ovm pool join`.
+        run `ovm server delete {server}` on another server. Then, on {server}, rename the data directory and run `ovm pool join`.
         """,
         .dataOfPeerDiffers: """
         Server {server} and this server have different pool data at log entry {index}. Check `journalctl -u ovm-agent` on both servers. \
@@ -77,7 +77,7 @@ enum AgentWords {
         """,
         .logBehindSlot: """
         This data directory is older than what this server ({server}) has acknowledged. Its log ends at entry {index}, but its lease on \
-        the shared storage names entry {reached}. Run `ovm server remove {server}` on another server. Then, on {server}, rename the data \
+        the shared storage names entry {reached}. Run `ovm server delete {server}` on another server. Then, on {server}, rename the data \
         directory and run `ovm pool join`.
         """,
         .masterNotFoundInTime: "the agent could not find a Server Pool Master in time",
@@ -110,7 +110,7 @@ enum AgentWords {
         """,
         .poolDataLost: """
         This server ({server}) has lost pool data. It had stored the pool's changes up to number {index}, but some of those changes are \
-        now missing. The data directory was probably restored from an old copy. Run `ovm server remove {server}` on another server. Then \
+        now missing. The data directory was probably restored from an old copy. Run `ovm server delete {server}` on another server. Then \
         move the data directory of {server} away, and run `ovm pool join` on {server}.
         """,
         .reportTooLarge: "This server cannot send a report to the pool, because the report is too large. {excess}",
@@ -125,7 +125,7 @@ enum AgentWords {
         """,
         .serverDismissed: """
         This server ({server}) is out of the pool, as server {reporter} reports. It no longer runs virtual machines of the pool. If `ovm \
-        server ls` still lists the server, run `ovm server remove {server}`. To use the server again, run `ovm pool join` with an empty \
+        server ls` still lists the server, run `ovm server delete {server}`. To use the server again, run `ovm pool join` with an empty \
         data directory.
         """,
         .serverNameUsedTwice: """
@@ -144,7 +144,7 @@ enum AgentWords {
         .waitingForRestorer: "The agent is waiting until the service {service} has finished restoring domains.",
         .wrongDataDirectory: """
         The agent of server {server} is using the wrong data directory. Start the agent with the directory that was created when the \
-        server joined the pool. If that directory is lost, run `ovm server remove {server}` on another server. Then, on {server}, move the \
+        server joined the pool. If that directory is lost, run `ovm server delete {server}` on another server. Then, on {server}, move the \
         current data directory aside and run `ovm pool join`.
         """,
     ]

@@ -173,7 +173,7 @@ enum AlertWords {
         .alertServerDead: """
         Server {server} was declared dead, and is still missing.{effects} \
         => Boot the server again, or remove it from the pool[: `ovm server \
-        remove {server}`].{@server-show {server}}
+        delete {server}`].{@server-show {server}}
         """,
         .alertServerEffects: """
         {moved? These machines have started on other servers: {moved}.}{starting? These machines are starting on other servers: \
@@ -224,7 +224,7 @@ enum AlertWords {
         .exposedMailPassword: "The password for the mail server. => Change it there, then in the pool[: `ovm alert set --mail-password`].",
         .exposedPassword: "The hash of the password of account {account}. => Set a new password[: `ovm account password {account}`].",
         .exposedSecondFactor: """
-        The second factor of account {account}. => Remove it[: `ovm account second-factor rm {account}`]. The owner then sets up a new \
+        The second factor of account {account}. => Remove it[: `ovm account second-factor delete {account}`]. The owner then sets up a new \
         one.
         """,
         .exposedSecretsDismissed: "The list of the secrets that removed servers know was dismissed.",
@@ -233,9 +233,10 @@ enum AlertWords {
         pool[: `ovm backup target set {name} {sftp?--ssh-key FILE|--access-key ID}`].
         """,
         .exposedTargetKey: """
-        The key of the backup target "{name}". It opens later backups too. => Add a target at a new address[ (`ovm backup target add`)], \
+        The key of the backup target "{name}". It opens later backups too. => Add a target at a new address[ \
+        (`ovm backup target create`)], \
         move the plans to it, and run them. Keep the old recovery sheet for the older backups. Then remove this target[: `ovm backup \
-        target rm {name}`].
+        target delete {name}`].
         """,
         .exposedWebCertificate: """
         The private key of the organisation's certificate. => Revoke the certificate, and set one with a new key[: `ovm pool certificate \

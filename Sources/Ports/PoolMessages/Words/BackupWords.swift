@@ -25,11 +25,11 @@ enum BackupWords {
         .backupCaptureFailed: "The server cannot take a snapshot of the disks. {cause}",
         .backupClockWrong: """
         The clock of this server is behind backup {backup}, so the pool has deleted no backup. => Correct the clock. If the time of the \
-        backup is wrong, delete that backup[: `ovm backup rm {backup}`].
+        backup is wrong, delete that backup[: `ovm backup delete {backup}`].
         """,
         .backupCredentialsInvalid: """
         The credentials do not fit the address. S3 needs an access key and its secret, SFTP needs a private key, and a folder needs \
-        nothing. => Give only those[; `ovm backup target add --help` lists them].
+        nothing. => Give only those[; `ovm backup target create --help` lists them].
         """,
         .backupDiskHasWriter: """
         {user?Virtual machine {user}|Another virtual machine} has opened the disk {path} for writing, so a backup cannot show one moment. \
@@ -48,7 +48,7 @@ enum BackupWords {
         """,
         .backupSkipsAllDisks: """
         The tags of "{vm}" leave all of its disks out of the backup. => Remove one of the tags that begin with `no-backup.`[: `ovm vm \
-        tag rm {vm} KEY`].
+        tag delete {vm} KEY`].
         """,
         .backupNeedsReadyDisk: """
         Only a disk with the status `ready` can have a backup of its own. => Check the kind and the status of the disk[: `ovm disk ls \
@@ -74,7 +74,7 @@ enum BackupWords {
         The machine boots from files of its server that the backup does not have: {files}. Keep a copy of them.
         """,
         .backupIsLast: """
-        Backup {backup} is the last one of "{name}". => If you will never need to restore it, force the deletion[: `ovm backup rm \
+        Backup {backup} is the last one of "{name}". => If you will never need to restore it, force the deletion[: `ovm backup delete \
         {backup} --force`].
         """,
         .backupKeyInvalid: "The key is not valid. => Use {least} to {limit} printable ASCII characters, with no space at either end.",
@@ -92,7 +92,7 @@ enum BackupWords {
         The backup plan "{plan}" does not name "{vm}", but selects it by a tag or by its group. => Change the tags or the groups of the \
         plan[: `ovm backup plan set --help`].
         """,
-        .backupPlanLimitReached: "The pool has {limit} backup plans, which is the limit. => Remove one[: `ovm backup plan rm NAME`].",
+        .backupPlanLimitReached: "The pool has {limit} backup plans, which is the limit. => Remove one[: `ovm backup plan delete NAME`].",
         .backupPlanListsInvalid: "The lists of the plan are not valid. => Give 1 to {targets} different targets, and at most {tags} tags.",
         .backupPlanNamesTooMany: """
         A backup plan can name at most {limit} machines and {limit} groups. => Select the machines by a tag[: `--tag`].
@@ -137,25 +137,26 @@ enum BackupWords {
         """,
         .backupTargetFull: """
         The backup target is full. No backup was deleted.{targetDetail? ({targetDetail})} => Enlarge the target, or remove other data \
-        there. With a few MiB free, you can also delete backups and free their space[: `ovm backup rm ID`, then `ovm backup target check NAME`].
+        there. With a few MiB free, you can also delete backups and free their space[: `ovm backup delete ID`, then `ovm backup target \
+        check NAME`].
         """,
         .backupTargetHasOtherName: """
         The pool has this backup target already, under the name "{name}". => Use that name. To use a copy instead, change the \
         address[: `ovm backup target set {name} --address ADDRESS`].
         """,
         .backupTargetInPlan: """
-        The plan "{plan}" uses the backup target "{name}". => Give the plan another target, or remove it[: `ovm backup plan rm {plan}`].
+        The plan "{plan}" uses the backup target "{name}". => Give the plan another target, or remove it[: `ovm backup plan delete {plan}`].
         """,
         .backupTargetInRepository: """
         The target is inside the repository "{repository}". If that storage is lost, its disks and their backups are lost together. => Add \
-        a target on other storage[: `ovm backup target add --help`].
+        a target on other storage[: `ovm backup target create --help`].
         """,
         .backupTargetIsEmpty: """
         The server finds no backups at the address of the target.{targetDetail? ({targetDetail})} => Check the address. A folder must be \
         mounted on all servers.
         """,
         .backupTargetIsOther: """
-        The address has other backups than the target "{name}". => Add it as a new target[: `ovm backup target add --help`].
+        The address has other backups than the target "{name}". => Add it as a new target[: `ovm backup target create --help`].
         """,
         .backupTargetIsSlow: "The backup target has not listed its backups in time. => Try again in a minute.",
         .backupTargetIsSound: "The check has read {all?all|a quarter of the} data, and has found no fault.",
@@ -163,21 +164,22 @@ enum BackupWords {
         The folder cannot become a backup target.{targetDetail? ({targetDetail})} => Mount the storage on all servers, and choose an empty \
         or a new folder there.
         """,
-        .backupTargetLimitReached: "The pool has {limit} backup targets, which is the limit. => Remove one[: `ovm backup target rm NAME`].",
+        .backupTargetLimitReached:
+            "The pool has {limit} backup targets, which is the limit. => Remove one[: `ovm backup target delete NAME`].",
         .backupTargetLocked: """
         Another program has locked the backup target.{targetDetail? ({targetDetail})} => Wait until it has ended. The lock of a program \
         that was killed ends after 30 minutes.
         """,
         .backupTargetOnOwnDisk: """
         The folder of the target seems to be on a server's own disk. Other servers cannot use it, and the backups are lost with that \
-        server. => Add a target on NFS, SFTP or S3[: `ovm backup target add --help`].
+        server. => Add a target on NFS, SFTP or S3[: `ovm backup target create --help`].
         """,
         .backupTargetUnreachable: """
         The backup target does not answer.{targetDetail? ({targetDetail})} => Check the target, and the network from the server to it.
         """,
         .backupTargetUntrusted: """
         The backup target shows an unknown certificate or SSH key.{targetDetail? ({targetDetail})} => If it is the right one, give it to \
-        the pool[: `--ca-file` or `--host-key` of `ovm backup target add` and `set`].
+        the pool[: `--ca-file` or `--host-key` of `ovm backup target create` and `set`].
         """,
         .backupTargetWasPut: "The backup target \"{name}\" was {new?added|changed}.",
         .backupTargetWasRemoved: "The backup target \"{name}\" was removed from the pool. Its backups stay where they are.",
@@ -231,7 +233,7 @@ enum BackupWords {
         .backupWaitsForStart: "The task waits for the start of the virtual machine.",
         .backupWaitsForTask: "The task waits for task {task}.",
         .backupZoneUnknown: "The server does not know the time zone \"{zone}\". => Choose one[ from `timedatectl list-timezones`].",
-        .noBackupTarget: "The pool has no backup target. => An administrator must add one[: `ovm backup target add --help`].",
+        .noBackupTarget: "The pool has no backup target. => An administrator must add one[: `ovm backup target create --help`].",
         .noSuchBackup: "No backup has the identifier {backup}. => Look it up in the list of backups[: `ovm backup ls`].",
         .noSuchBackupPlan: "The backup plan \"{plan}\" does not exist. => Look it up in the list of plans[: `ovm backup plan ls`].",
         .noSuchBackupTarget: "The backup target \"{name}\" does not exist. => Look it up in the list of targets[: `ovm backup target ls`].",
@@ -241,10 +243,10 @@ enum BackupWords {
         .tooManyBackupTasks: "Too many tasks for backups are waiting. => Try again when some have ended[; `ovm task ls` shows them].",
         .tooManyBackupsOfDeleted: """
         The owners of this machine have {limit} manual backups of deleted machines, which is the limit. => Delete some[: `ovm backup ls`, \
-        then `ovm backup rm ID`].
+        then `ovm backup delete ID`].
         """,
         .tooManyManualBackups: """
-        "{vm}" has {limit} backups outside plans, which is the limit. => Delete one[: `ovm backup ls {vm}`, then `ovm backup rm ID`].
+        "{vm}" has {limit} backups outside plans, which is the limit. => Delete one[: `ovm backup ls {vm}`, then `ovm backup delete ID`].
         """,
     ]
 }

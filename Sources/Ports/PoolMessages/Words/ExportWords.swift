@@ -12,7 +12,7 @@ enum ExportWords {
         .exportLostServer: "The export was given up, because the server that copied the disks was lost. => Export the machine again.",
         .exportNeedsFolder: """
         Repository "{repository}" is a thin pool, and cannot store the files of an export. => Choose a repository that is a folder[: `ovm \
-        storage ls` lists them, and `ovm storage add FOLDER` adds one].{@storage-ls}
+        storage ls` lists them, and `ovm storage create FOLDER` adds one].{@storage-ls}
         """,
         .exportNotShared: """
         The export "{volume}" cannot be approved for shared use, because it has the data of one virtual machine. => Instead, create a \

@@ -283,7 +283,7 @@ enum MachineWords {
         .serverLeftOut: """
         Server {server} has taken no commands from the pool since somebody recovered the pool on another server. => Switch {server} \
         off, so that none of its virtual machines can run on two servers at once. Then [run `ovm server declare-dead {server}`|choose \
-        “Declare dead”] and [`ovm server remove {server}`|“Remove from the pool”]. Afterwards, {server} can join again with an empty data \
+        “Declare dead”] and [`ovm server delete {server}`|“Remove from the pool”]. Afterwards, {server} can join again with an empty data \
         directory.{@server-declare-dead {server}}
         """,
         .serverRefuses: "Server {server} {reason}.",

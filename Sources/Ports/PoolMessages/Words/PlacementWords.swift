@@ -28,7 +28,7 @@ enum PlacementWords {
         create`.]{@pool-token-create}
         """,
         .addSharedFolder: """
-        => If several servers share the folder {folder}, make it a repository[: `ovm storage add {folder:shell}`].{@storage-add {folder}}
+        => If several servers share the folder {folder}, make it a repository[: `ovm storage create {folder:shell}`].{@storage-add {folder}}
         """,
         .alsoClearPreferredServers: """
         => {remedy} You can also clear the list of preferred servers, so that the pool may use any server[: `ovm vm set {vm} --preferred \

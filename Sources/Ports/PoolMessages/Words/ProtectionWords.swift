@@ -66,7 +66,7 @@ enum ProtectionWords {
         """,
         .protectionNeedsSlots: """
         The pool has no place for the slots of its leases. It needs a folder repository that most servers see, and the service \
-        ovm-lease-holder on the servers. => Add a shared folder[ with `ovm storage add`], or name a disk of the SAN[: `ovm pool set \
+        ovm-lease-holder on the servers. => Add a shared folder[ with `ovm storage create`], or name a disk of the SAN[: `ovm pool set \
         --ha-slots DEVICE`].{@storage-add}
         """,
         .protectionNeedsVoters: """

@@ -10,7 +10,7 @@ enum RestoreWords {
         """,
         .backupAttached: """
         The backup is attached to "{vm}" as the read-only disk {device}. => When you have your files, unmount the disk in the guest. Then \
-        detach and delete it[: `ovm vm disk detach {vm} {device}` and `ovm disk rm {volume}`].
+        detach and delete it[: `ovm vm disk detach {vm} {device}` and `ovm disk delete {volume}`].
         """,
         .machineBeingRestored: """
         Task {task} restores a backup for the virtual machine "{vm}". => Wait for the task[ (`ovm task watch {task}`)], or cancel it[ \

@@ -10,7 +10,7 @@ enum RuleWords {
         """,
         .contradictsRule: """
         Rule "{rule}" would keep {machines} {kind=affinity?together|apart}, but rule "{other}" keeps them {kind=affinity?apart|together}. \
-        => Make one of the rules soft[ with `--soft`], or delete rule "{other}"[: `ovm rule rm {other}`].{@rule-rm {other}}
+        => Make one of the rules soft[ with `--soft`], or delete rule "{other}"[: `ovm rule delete {other}`].{@rule-rm {other}}
         """,
         .emptyRuleDeleted: "Rule \"{rule}\" became empty when virtual machine {vm} was deleted. The pool deleted the empty rule.",
         .machineAddedAndRemoved: """
@@ -19,7 +19,7 @@ enum RuleWords {
         """,
         .machineInRuleByTag: """
         Virtual machine {vm} is in rule "{rule}" because it has the tag "{tag}". => [To remove the machine from the rule, remove that tag: \
-        `ovm vm tag rm {vm} {tag}`.]{@vm-tag-rm {vm}}
+        `ovm vm tag delete {vm} {tag}`.]{@vm-tag-rm {vm}}
         """,
         .machineNotInRule: """
         Rule "{rule}" does not list virtual machine {vm} by name, so nothing was removed. => If the rule selects the machine by a tag, \

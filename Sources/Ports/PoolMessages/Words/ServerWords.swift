@@ -28,7 +28,7 @@ enum ServerWords {
         and on another server. => Reboot {server} to stop all virtual machines on it.
         """,
         .excludedByRecovery: """
-        Server {server} cannot connect, because a recovery has excluded it from the pool. => [Run `ovm server remove \
+        Server {server} cannot connect, because a recovery has excluded it from the pool. => [Run `ovm server delete \
         {server}`|Choose “Remove from the pool”]. Then the server can join again with an empty data directory.{@server-remove {server}}
         """,
         .factsTooLarge: """
@@ -40,7 +40,7 @@ enum ServerWords {
         This computer is not the one that joined the pool as {server}. => Its mainboard has {found?the UUID {found}|no UUID}, but the pool \
         expects {hardware?the UUID {hardware}|no UUID}. If this computer runs from a copy of the system disk of {server}, stop the agent \
         on this computer. If the system disk was moved, put it back in the original computer. If the mainboard was replaced, remove the \
-        server with [`ovm server remove {server}`|“Remove from the pool”], then join it again with an empty data directory.{@server-remove \
+        server with [`ovm server delete {server}`|“Remove from the pool”], then join it again with an empty data directory.{@server-remove \
         {server}}
         """,
         .hardwareRecorded: """
@@ -101,7 +101,7 @@ enum ServerWords {
         stopped.
         """,
         .rebootOrRemove: """
-        => Reboot server {server} to bring it back into the pool. If the server is gone for good, [run `ovm server remove \
+        => Reboot server {server} to bring it back into the pool. If the server is gone for good, [run `ovm server delete \
         {server}`|choose “Remove from the pool”].{@server-remove {server}}
         """,
         .rebootedDuringMigration: "rebooted during the migration",
@@ -113,7 +113,7 @@ enum ServerWords {
         .serverBlocked: "The pool cannot use server {server} for now. {cause}",
         .serverExists: """
         The pool already has a server named {server}. => Choose another name[ with `--server-name`], or remove the old server[: `ovm \
-        server remove {server}`].{@server-remove {server}}
+        server delete {server}`].{@server-remove {server}}
         """,
         .serverHasJoined: "Server {server} joined the pool as server number {number}.",
         .serverHasMachines: """

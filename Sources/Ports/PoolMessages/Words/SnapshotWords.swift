@@ -3,10 +3,10 @@ import PoolModel
 /// The words of the messages about snapshots.
 enum SnapshotWords {
     static let all: [Message: String] = [
-        .deleteSnapshotInstead: "=> Delete the whole snapshot instead[: `ovm snapshot rm {vm} {snapshot}`].{@snapshot-ls {vm}}",
+        .deleteSnapshotInstead: "=> Delete the whole snapshot instead[: `ovm snapshot delete {vm} {snapshot}`].{@snapshot-ls {vm}}",
         .machineHasSnapshots: """
         Virtual machine {vm} has {count} {count>1?snapshots|snapshot}, and a snapshot cannot exist without its machine. => Delete the \
-        snapshots first[ with `ovm snapshot rm {vm} --all`], or delete the machine with its disks and snapshots.{@snapshot-ls {vm}}
+        snapshots first[ with `ovm snapshot delete {vm} --all`], or delete the machine with its disks and snapshots.{@snapshot-ls {vm}}
         """,
         .machineWasRolledBack: "The virtual machine was rolled back to snapshot \"{snapshot}\".",
         .noSuchSnapshot: """
@@ -15,7 +15,7 @@ enum SnapshotWords {
         """,
         .repositoryUsedBySnapshot: """
         Repository "{repository}" cannot be removed, because snapshot "{snapshot}" of {vm} has a disk in it. => Delete the snapshot[: `ovm \
-        snapshot rm {vm} {snapshot}`].{@snapshot-ls {vm}}
+        snapshot delete {vm} {snapshot}`].{@snapshot-ls {vm}}
         """,
         .rollbackDone: """
         Virtual machine {vm} was rolled back to snapshot "{target}"{memory?, and is suspended with the memory of that snapshot}. Snapshot \

@@ -26,7 +26,7 @@ enum StorageWords {
         {kind:noun:capital} "{volume}" has a size of {size}, so its copy cannot have a size of {wanted}. => Choose {size}{resizable? or \
         more|, because an ISO file cannot be resized}.
         """,
-        .deleteTemplateInstead: "=> Delete the whole template instead[: `ovm template rm {template}`].{@template-rm {template}}",
+        .deleteTemplateInstead: "=> Delete the whole template instead[: `ovm template delete {template}`].{@template-rm {template}}",
         .deletedDiskNameTooLong:
             "The name of the deleted disk is too long. => [`ovm disk ls --deleted` lists the deleted disks.]{@disk-ls}",
         .deletionComplete: "The deletion is complete.",
@@ -183,7 +183,7 @@ enum StorageWords {
         """,
         .repositoryUsedByTemplate: """
         Repository "{repository}" cannot be removed, because template "{template}" has a disk in it. => Delete the template[: `ovm \
-        template rm {template}`].{@template-rm {template}}
+        template delete {template}`].{@template-rm {template}}
         """,
         .repositoryWasRemoved: "Repository \"{repository}\" was removed from the pool. Its files were kept.",
         .serverCannotManageStorage: """
@@ -278,7 +278,7 @@ enum StorageWords {
         .volumeIsReady: "{kind:noun:capital} \"{volume}\" is ready.",
         .volumeIsUnusable: """
         {kind:noun:capital} "{volume}" is unusable after an error. => [`ovm {kind:command} show {volume}` shows the error.] Delete the \
-        {kind:noun}[: `ovm {kind:command} rm {volume}`].{@{kind:command}-show {volume}}
+        {kind:noun}[: `ovm {kind:command} delete {volume}`].{@{kind:command}-show {volume}}
         """,
         .volumeKeptForMachine: "The file is gone, but a virtual machine still has its path. => Detach the disk, then delete it.",
         .volumeKindNotForMachine:

@@ -91,7 +91,7 @@ package enum BackupText {
         let warnings: [String] = targets.flatMap { target in (target.warnings ?? []).map { "\(target.name): \($0.whole)" } }
         return Listing(
             table: table, notes: targets.compactMap { target in target.fault.map { "\(target.name): \($0.whole)" } } + warnings,
-            emptiness: targets.isEmpty ? "The pool has no backup target. To add one, read `ovm backup target add --help`." : nil)
+            emptiness: targets.isEmpty ? "The pool has no backup target. To add one, read `ovm backup target create --help`." : nil)
     }
 
     package static func listing(of plans: [BackupPlanDocument]) -> Listing {
@@ -112,7 +112,7 @@ package enum BackupText {
             ])
         }
         return Listing(
-            table: table, emptiness: plans.isEmpty ? "The pool has no backup plan. To add one, read `ovm backup plan add --help`." : nil)
+            table: table, emptiness: plans.isEmpty ? "The pool has no backup plan. To add one, read `ovm backup plan create --help`." : nil)
     }
 
     package static func sentence(of plan: BackupPlanDocument) -> String {
@@ -158,7 +158,7 @@ package enum RecoverySheet {
         the pool never shows it again. Store the credentials of an S3 or SFTP target with it.
 
         To get the machines back into a new pool:
-          ovm backup target add \(name) \(address) --existing --read-only
+          ovm backup target create \(name) \(address) --existing --read-only
           ovm pool restore --from \(name)
         If the former pool is lost for good:
           ovm backup target set \(name) --take-over

@@ -11,7 +11,7 @@ package enum DeclarationText {
         if server.session == nil {
             return """
                 Server \(name) does not need to be declared dead. It was never active in the pool and has no virtual machines. To remove \
-                the server, run `ovm server remove \(name)`.
+                the server, run `ovm server delete \(name)`.
                 """
         }
         guard server.isReachable else { return nil }

@@ -123,7 +123,7 @@ package enum ServerText {
         if server.machineCount > machines.count { outlook = "The table shows only \(machines.count) of them. \(outlook) \(migrations)" }
         // The check gives advice only about a running machine.
         if let running = stuck.first(where: { $0.status == "Running" }) {
-            advice = "For advice, run `ovm vm migrate \(running.name) --check`."
+            advice = "For advice, run `ovm vm migrate \(running.name) --dry-run`."
         }
         let heading = "Server \(name) is in maintenance, but still has \(count). \(outlook)"
         return TextBlocks([TextTable.printable(heading) + "\n", table, TextTable.printable(advice) + "\n"])

@@ -25,7 +25,7 @@ extension PoolClient {
         let disk = "Disk \"\(volume.name)\""
         if !volume.machines.isEmpty { return "\(disk) was kept, because it is used by \(volume.machines.joined(separator: ", "))." }
         if let template = volume.template { return "\(disk) was kept, because it is used by template \"\(template)\"." }
-        guard isOwn else { return "\(disk) was kept, because it was only attached. To delete it, run `ovm disk rm \(volume.name)`." }
+        guard isOwn else { return "\(disk) was kept, because it was only attached. To delete it, run `ovm disk delete \(volume.name)`." }
         let owner = volume.owner.map { " (owner: \($0))" } ?? ""
         return "\(disk)\(owner) was kept, either because something else uses it or because you lack the permission to delete it."
     }

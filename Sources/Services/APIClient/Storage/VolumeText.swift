@@ -72,7 +72,7 @@ package enum VolumeText {
 
     /// The command that deletes a volume.
     package static func deletion(of volume: VolumeDocument) -> String {
-        "ovm \(volume.kind == "iso" ? "iso" : "disk") rm \(volume.name)"
+        "ovm \(volume.kind == "iso" ? "iso" : "disk") delete \(volume.name)"
     }
 
     /// The size without rounding, which could hide a change that the operator has just made.

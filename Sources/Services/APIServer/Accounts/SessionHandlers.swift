@@ -160,6 +160,6 @@ struct SessionHandlers: Handlers {
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
         remedy: RemedyDocument(
             text: "Revoke the token instead.",
-            commandLine: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`."))
+            commandLine: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token delete NUMBER`."))
 
 }

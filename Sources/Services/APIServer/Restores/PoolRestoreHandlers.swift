@@ -288,7 +288,7 @@ struct PoolRestoreHandlers: Handlers {
         case .settings(let settings): return settings.command(in: reading.state)
         case .target(let target):
             document.notes.append(
-                "No backup has the key of a target. Add \(APIRefusal.shown(target.address)) with `ovm backup target add`.")
+                "No backup has the key of a target. Add \(APIRefusal.shown(target.address)) with `ovm backup target create`.")
             return nil
         case .unsaved:
             document.notes.append("The target has no backup of this machine.")

@@ -32,7 +32,7 @@ struct PresentVolumeStatus: Handlers {
                 volumes[index].cause = "The file \(volumes[index].path) does not exist."
                 volumes[index].remedy = RemedyDocument(
                     "Restore it from a backup, or delete the \(noun == "iso" ? "ISO file" : "disk") from the pool",
-                    command: "\(noun) rm \(volumes[index].name)", action: "\(noun)-rm", target: volumes[index].name)
+                    command: "\(noun) delete \(volumes[index].name)", action: "\(noun)-rm", target: volumes[index].name)
             }
         }
     }

@@ -20,7 +20,7 @@ struct AccountCommand: AsyncParsableCommand {
               ovm account ls
               ovm account set anna --add-group billing
               ovm account lock anna
-              ovm account rm anna
+              ovm account delete anna
             """,
         subcommands: [
             List.self, Show.self, Create.self, AccountSetCommand.self, AccountPasswordCommand.self, SecondFactorCommand.self,
@@ -167,15 +167,15 @@ struct AccountCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "revoke", abstract: "Delete an account.",
+            commandName: "delete", abstract: "Delete an account.",
             discussion: """
                 The account's password and tokens stop working immediately. The account is disconnected from consoles and from `ovm event \
                 watch`.
 
                 The account's virtual machines are not stopped or deleted. They stay in their groups, but no longer have an owner.
 
-                  ovm account revoke anna --reason "left the company"
-                """, aliases: ["rm", "delete"])
+                  ovm account delete anna --reason "left the company"
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -64,11 +64,11 @@ struct AccountTokenCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Revoke a token of an account.",
+            commandName: "delete", abstract: "Revoke a token of an account.",
             discussion: """
-                  ovm account token rm 117
-                  ovm account token rm 117 --account anna
-                """, aliases: ["delete"])
+                  ovm account token delete 117
+                  ovm account token delete 117 --account anna
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -116,10 +116,10 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete a group that has no members and no virtual machines.",
+            commandName: "delete", abstract: "Delete a group that has no members and no virtual machines.",
             discussion: """
-                  ovm group rm shop
-                """, aliases: ["delete"])
+                  ovm group delete shop
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

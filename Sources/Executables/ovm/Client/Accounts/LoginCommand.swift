@@ -161,7 +161,7 @@ struct LogoutCommand: AsyncParsableCommand {
                 Console.complain(
                     """
                     You are not logged in with `ovm login`, so there is no session to end. If you use an account token, you can revoke it \
-                    with `ovm account token rm`.
+                    with `ovm account token delete`.
                     """
                 )
                 throw ExitCode(1)

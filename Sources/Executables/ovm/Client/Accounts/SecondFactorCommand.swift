@@ -13,7 +13,7 @@ struct SecondFactorCommand: AsyncParsableCommand {
             require a second factor from everybody, run `ovm pool set --require-second-factor on`.
 
               ovm account second-factor set
-              ovm account second-factor rm anna
+              ovm account second-factor delete anna
             """,
         subcommands: [SetUp.self, Remove.self])
 
@@ -47,13 +47,13 @@ struct SecondFactorCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove the second factor of an account.",
+            commandName: "delete", abstract: "Remove the second factor of an account.",
             discussion: """
                 For your own account, the command asks for your password and for a code. An administrator can remove the second factor of \
                 another account, for example after the loss of a phone. Root on a server can remove that of every account.
 
-                  ovm account second-factor rm
-                  ovm account second-factor rm anna --reason "lost her phone"
+                  ovm account second-factor delete
+                  ovm account second-factor delete anna --reason "lost her phone"
                 """)
 
         @OptionGroup var options: ClientOptions

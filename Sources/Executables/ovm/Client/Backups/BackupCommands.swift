@@ -10,8 +10,8 @@ struct BackupCommands: AsyncParsableCommand {
             Backups go to a target: a folder, an SFTP server or an S3 bucket. They are encrypted and deduplicated, and each one is \
             complete. The guests keep running.
 
-              ovm backup target add nas /mnt/backup
-              ovm backup plan add nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
+              ovm backup target create nas /mnt/backup
+              ovm backup plan create nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
               ovm backup run web01
               ovm backup ls web01
               ovm backup restore 3f2a9c1e
@@ -109,13 +109,13 @@ struct BackupCommands: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete backups for good.",
+            commandName: "delete", abstract: "Delete backups for good.",
             discussion: """
                 Only administrators delete the backups of plans. The deletion waits until no backup goes to the target. The next check of \
                 the target frees the space.
 
-                  ovm backup rm 4f2a9c1e
-                """, aliases: ["delete"])
+                  ovm backup delete 4f2a9c1e
+                """)
 
         @Argument(help: "The identifiers, as `ovm backup ls` shows them.") var ids: [String]
         @Flag(help: "Also delete the last backup of a machine.") var force = false

@@ -10,7 +10,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
             Administrators manage the plans. A plan selects machines by their tags, groups or names. An alert opens when the last good \
             backup of a machine is too old, or when a plan selects no machine.
 
-              ovm backup plan add nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
+              ovm backup plan create nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
               ovm backup plan ls
             """,
         subcommands: [Add.self, List.self, Change.self, Run.self, Remove.self])
@@ -98,14 +98,14 @@ struct BackupPlanCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add a backup plan.",
+            commandName: "create", abstract: "Add a backup plan.",
             discussion: """
                 --keep counts backups, not time: daily=7 keeps the newest backup of each of the last 7 days that have one. The plan never \
                 deletes the last backup of a machine. Each run also saves the pool's accounts, groups, rules, templates and plans.
 
-                  ovm backup plan add nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4 --to offsite
-                  ovm backup plan add shop --group shop --vm db01,db02
-                  ovm backup plan add weekly --all --days sun --keep weekly=8,monthly=12 --test
+                  ovm backup plan create nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4 --to offsite
+                  ovm backup plan create shop --group shop --vm db01,db02
+                  ovm backup plan create weekly --all --days sun --keep weekly=8,monthly=12 --test
                 """)
 
         @Argument(help: "The name of the plan.") var name: String
@@ -242,10 +242,10 @@ struct BackupPlanCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a backup plan. Its backups stay until you delete them.",
+            commandName: "delete", abstract: "Remove a backup plan. Its backups stay until you delete them.",
             discussion: """
-                  ovm backup plan rm nightly
-                """, aliases: ["delete"])
+                  ovm backup plan delete nightly
+                """)
 
         @Argument(help: "The plan.") var name: String
         @OptionGroup var options: ClientOptions

@@ -11,7 +11,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
         discussion: """
             For administrators.
 
-              ovm backup target add nas /mnt/backup
+              ovm backup target create nas /mnt/backup
               ovm backup target ls
             """,
         subcommands: [Add.self, List.self, Change.self, Check.self, Remove.self])
@@ -72,7 +72,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add a new backup target, or one that has backups already.",
+            commandName: "create", abstract: "Add a new backup target, or one that has backups already.",
             discussion: """
                 For a new target, the command makes a random key and prints a recovery sheet. Store the sheet outside the pool. Nobody can \
                 restore without the key, and no command shows it again.
@@ -81,10 +81,10 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
                 One pool owns a target. Another pool needs --read-only, as in a drill, or --take-over after a disaster.
 
-                  ovm backup target add nas /mnt/backup --sheet nas.txt
-                  ovm backup target add offsite s3:https://s3.example.org/backups --access-key AKIAEXAMPLE
-                  ovm backup target add vault sftp://ovm@vault.example.org/srv/ovm --ssh-key id_ed25519
-                  ovm backup target add nas /mnt/backup --key-file nas.txt
+                  ovm backup target create nas /mnt/backup --sheet nas.txt
+                  ovm backup target create offsite s3:https://s3.example.org/backups --access-key AKIAEXAMPLE
+                  ovm backup target create vault sftp://ovm@vault.example.org/srv/ovm --ssh-key id_ed25519
+                  ovm backup target create nas /mnt/backup --key-file nas.txt
                 """)
 
         @Argument(help: "The name of the target in the pool.") var name: String
@@ -231,12 +231,12 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a backup target from the pool. Its backups stay where they are.",
+            commandName: "delete", abstract: "Remove a backup target from the pool. Its backups stay where they are.",
             discussion: """
                 The pool deletes its copy of the key. To add the target again, you need the recovery sheet.
 
-                  ovm backup target rm nas
-                """, aliases: ["delete"])
+                  ovm backup target delete nas
+                """)
 
         @Argument(help: "The target.") var name: String
         @Flag(help: "Do not ask for confirmation.") var yes = false

@@ -16,7 +16,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Changing --preferred does not move local disks. `ovm vm migrate` takes those of the pool along to another server.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
-            of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
+            of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag delete`).
 
             If a server loses power, its protected virtual machines start on other servers (see --protect). The pool restarts the others \
             when the server is back, or when you declare the server dead.

@@ -2,10 +2,10 @@ import APIClient
 import APIDocuments
 import ArgumentParser
 
-/// `ovm vm rm`
+/// `ovm vm delete`
 struct VirtualMachineDeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rm", abstract: "Delete virtual machines that are not running.",
+        commandName: "delete", abstract: "Delete virtual machines that are not running.",
         discussion: """
             By default, the disks are kept. With --disks, the disks that were made or adopted with the virtual machine are deleted \
             too. A disk is always kept if it was only attached, or if another virtual machine or a template uses it. \
@@ -13,10 +13,10 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
 
             You must add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
 
-              ovm vm rm web01
-              ovm vm rm web01 --disks
-              ovm vm rm 'test-*' --disks --yes
-            """, aliases: ["delete"])
+              ovm vm delete web01
+              ovm vm delete web01 --disks
+              ovm vm delete 'test-*' --disks --yes
+            """)
 
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
@@ -36,7 +36,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             }
             let disks = try await client.ownDisks(of: name)
             let done = try await client.deleteMachine(name)
-            let rest = disks.isEmpty ? "" : " Its disks still exist. To delete them, run `ovm disk rm \(disks.joined(separator: " "))`."
+            let rest = disks.isEmpty ? "" : " Its disks still exist. To delete them, run `ovm disk delete \(disks.joined(separator: " "))`."
             try console.confirm(done, "\(name) was deleted.\(rest)")
         }
     }

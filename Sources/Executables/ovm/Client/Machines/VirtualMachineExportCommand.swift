@@ -98,7 +98,7 @@ struct DiskDownloadCommand: AsyncParsableCommand {
         commandName: "download", abstract: "Save the file of an export on this computer.",
         discussion: """
             `ovm vm export` does this by itself. Use this command after `--no-download`, or to continue a download that was interrupted. \
-            `ovm disk ls --all` lists the exports. An export stays in the pool until you delete it with `ovm disk rm`.
+            `ovm disk ls --all` lists the exports. An export stays in the pool until you delete it with `ovm disk delete`.
 
               ovm disk download web01-4711.ova
               ovm disk download web01-4711.ova --to /srv/images/web01.ova
@@ -115,7 +115,7 @@ struct DiskDownloadCommand: AsyncParsableCommand {
             let path = place.path(of: file.name)
             try await place.save(file, at: path, before: [], client)
             try console.confirm(
-                file, "Saved \(path) (SHA-256 \(file.sha256 ?? "")). To free its space in the pool, run `ovm disk rm \(name)`.")
+                file, "Saved \(path) (SHA-256 \(file.sha256 ?? "")). To free its space in the pool, run `ovm disk delete \(name)`.")
         }
     }
 }

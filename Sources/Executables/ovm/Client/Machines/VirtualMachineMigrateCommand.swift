@@ -7,7 +7,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate", abstract: "Migrate running virtual machines to other servers.",
         discussion: """
-              ovm vm migrate web01 --check    # only check, change nothing
+              ovm vm migrate web01 --dry-run    # only check, change nothing
               ovm vm migrate web01            # to the best server
               ovm vm migrate web01 --to bravo --bandwidth 100
               ovm vm migrate web01 --to bravo --repository bravo-ssd
@@ -39,10 +39,10 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     var repository: String?
     @Option(help: ArgumentHelp("The maximum bandwidth in MiB/s, 1 to 100000 (default: no limit).", valueName: "mib"))
     var bandwidth: Int?
-    @Flag(help: "Only check whether the migration is possible. Exit with status 1 if it is not.") var check = false
+    @Flag(help: "Only check whether the migration is possible. Exit with status 1 if it is not.") var dryRun = false
 
     func run() async throws {
-        if check { return try await showCheck() }
+        if dryRun { return try await showCheck() }
         try await MachineOperationRun(options.client, reason, wait, selection, word: "migrating").run { client, name throws(ClientError) in
             try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
         }
@@ -52,7 +52,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
         try await ClientSession.read(options) { client, console in
             let names = try await selection.selector.some(client)
             guard let name = names.first, names.count == 1 else {
-                throw ValidationError("--check needs exactly one virtual machine, but \(names.count) are selected.")
+                throw ValidationError("--dry-run needs exactly one virtual machine, but \(names.count) are selected.")
             }
             let found = try await client.checkMigration(of: name, to: to, repository: repository)
             try console.show(found) { ExplanationText.text(of: found) }

@@ -70,9 +70,9 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
 
     struct Get: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "get", abstract: "Print the value of a tag.",
+            commandName: "show", abstract: "Print the value of a tag.",
             discussion: """
-                  ovm vm tag get web01 owner/team
+                  ovm vm tag show web01 owner/team
                 """)
 
         @OptionGroup var options: ReadingOptions
@@ -89,13 +89,13 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a tag.",
+            commandName: "delete", abstract: "Remove a tag.",
             discussion: """
-                  ovm vm tag rm web01 owner/team
-                  ovm vm tag rm '*' env --tag env=test
+                  ovm vm tag delete web01 owner/team
+                  ovm vm tag delete '*' env --tag env=test
 
                 The last example removes the tag "env" from all virtual machines that have env=test.
-                """, aliases: ["delete"])
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

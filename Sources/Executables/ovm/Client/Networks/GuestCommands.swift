@@ -146,12 +146,12 @@ struct VirtualMachineCloudInitCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove the cloud-init settings of a machine that is off.",
+            commandName: "delete", abstract: "Remove the cloud-init settings of a machine that is off.",
             discussion: """
                 The guest keeps what cloud-init has set before, and gets no more changes.
 
-                  ovm vm cloud-init rm web01
-                """, aliases: ["delete"])
+                  ovm vm cloud-init delete web01
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -172,7 +172,7 @@ struct AccountKeyCommand: AsyncParsableCommand {
         discussion: """
             A machine gets a copy of the keys when it is created. To change the keys of an existing machine, use `ovm vm cloud-init set`.
 
-              ovm account ssh-key add ~/.ssh/id_ed25519.pub
+              ovm account ssh-key create ~/.ssh/id_ed25519.pub
               ovm account ssh-key ls
             """,
         subcommands: [List.self, Add.self, Remove.self])
@@ -202,8 +202,8 @@ struct AccountKeyCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add public SSH keys to an account.",
-            discussion: "  ovm account ssh-key add ~/.ssh/id_ed25519.pub")
+            commandName: "create", abstract: "Add public SSH keys to an account.",
+            discussion: "  ovm account ssh-key create ~/.ssh/id_ed25519.pub")
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -221,8 +221,8 @@ struct AccountKeyCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a public SSH key from an account. Existing machines keep it.",
-            discussion: "  ovm account ssh-key rm 2", aliases: ["delete"])
+            commandName: "delete", abstract: "Remove a public SSH key from an account. Existing machines keep it.",
+            discussion: "  ovm account ssh-key delete 2")
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

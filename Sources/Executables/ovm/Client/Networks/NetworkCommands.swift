@@ -62,7 +62,7 @@ struct NetworkCommands: AsyncParsableCommand {
                   ovm network create shop --vlan 20 --on xenbr0 --range 10.0.20.50-250/24 --gateway 10.0.20.1 --group shop
                   ovm network create db --private --range 10.9.0.0/24
                   ovm network create lan --bridge xenbr1 --everyone
-                """, aliases: ["add"])
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -102,7 +102,7 @@ struct NetworkCommands: AsyncParsableCommand {
                     Console.complain("The servers are still making the network. See the result with `ovm network show \(name)`.")
                     throw ExitCode(4)
                 }
-                Console.complain("No server can offer the network. Fix the cause, or run `ovm network rm \(name)` and create it again.")
+                Console.complain("No server can offer the network. Fix the cause, or run `ovm network delete \(name)` and create it again.")
                 throw ExitCode(1)
             }
         }
@@ -234,12 +234,12 @@ struct NetworkCommands: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete a network that no machine uses.",
+            commandName: "delete", abstract: "Delete a network that no machine uses.",
             discussion: """
                 The agents delete the devices that they made. An existing bridge stays, and is for administrators only again.
 
-                  ovm network rm shop
-                """, aliases: ["delete"])
+                  ovm network delete shop
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -32,7 +32,7 @@ struct PoolAuthorityCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate", abstract: "Replace the certificate authority while the pool runs.",
             discussion: """
-                Use this command if the private key of the certificate authority (CA) may have been stolen. `ovm server remove` replaces \
+                Use this command if the private key of the certificate authority (CA) may have been stolen. `ovm server delete` replaces \
                 the CA automatically, so you do not need this command after removing a server.
 
                 Unused join tokens become invalid. Virtual machines, connections and account tokens are not affected.

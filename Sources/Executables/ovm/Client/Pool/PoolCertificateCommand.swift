@@ -64,8 +64,7 @@ struct PoolCertificateCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove the organisation's certificate.", discussion: "  ovm pool certificate rm",
-            aliases: ["delete"])
+            commandName: "delete", abstract: "Remove the organisation's certificate.", discussion: "  ovm pool certificate delete")
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -14,7 +14,7 @@ struct PoolSecretsCommand: AsyncParsableCommand {
                 A secret leaves the list when you replace it. An alert is open until the list is empty.
 
                   ovm pool secrets ls
-                """, aliases: ["list"])
+                """)
 
         @OptionGroup var options: ReadingOptions
 

@@ -15,7 +15,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
                 The token is secret and is shown only once. Run `ovm pool join` on the new server, and enter the token there.
 
                   ovm pool token create
-                  ovm pool token create --role vm --ttl 30m
+                  ovm pool token create --role vm --expires 30m
                 """)
 
         @OptionGroup var options: ClientOptions
@@ -26,11 +26,11 @@ struct PoolTokenCommand: AsyncParsableCommand {
             completion: .list(["vm", "utility", "vm,utility"]))
         var role: [NameListArgument] = []
         @Option(help: ArgumentHelp("The token's lifetime, such as 30m or 2d (default: 3h, at most 30d).", valueName: "time"))
-        var ttl: TimeArgument?
+        var expires: TimeArgument?
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let made = try await client.createToken(CreateTokenRequest(roles: role.names, ttlSeconds: ttl?.seconds))
+                let made = try await client.createToken(CreateTokenRequest(roles: role.names, ttlSeconds: expires?.seconds))
                 try console.show(made) { made.token + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
                     let roles = made.roles.joined(separator: ", ")
@@ -62,10 +62,10 @@ struct PoolTokenCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Revoke a join token.",
+            commandName: "delete", abstract: "Revoke a join token.",
             discussion: """
-                  ovm pool token rm 7
-                """, aliases: ["delete"])
+                  ovm pool token delete 7
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

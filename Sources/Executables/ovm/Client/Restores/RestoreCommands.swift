@@ -208,7 +208,7 @@ struct PoolRestoreCommand: AsyncParsableCommand {
         commandName: "restore", abstract: "Fill a new pool from the backups of a lost one.",
         discussion: """
             First found a pool and add its storage. Then add the backup target with the key from its recovery sheet (`ovm backup target \
-            add --help`).
+            create --help`).
 
             The command restores groups, accounts, ISO files, templates, the newest backup of each virtual machine, rules and backup \
             plans. Machines and plans stay off, because the former pool may still run. Objects that this pool has already stay as they \

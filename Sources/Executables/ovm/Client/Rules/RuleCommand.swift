@@ -17,8 +17,8 @@ struct RuleCommand: AsyncParsableCommand {
             A new affinity rule does not bring together machines that already run on different servers. To move each machine to the right \
             server, run `ovm vm migrate NAME --to SERVER`.
 
-              ovm rule add spread-web --anti-affinity --tag role=web
-              ovm rule add shop --affinity --soft --vm shop01,shop-db
+              ovm rule create spread-web --anti-affinity --tag role=web
+              ovm rule create shop --affinity --soft --vm shop01,shop-db
               ovm rule set shop --add shop02
               ovm rule ls
             """,
@@ -26,8 +26,8 @@ struct RuleCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add a rule.",
-            usage: "ovm rule add <name> (--affinity | --anti-affinity) [<options>]",
+            commandName: "create", abstract: "Add a rule.",
+            usage: "ovm rule create <name> (--affinity | --anti-affinity) [<options>]",
             discussion: """
                 Choose either --affinity or --anti-affinity. Select the rule's virtual machines by name (--vm) or by tag (--tag). With \
                 several --tag options, the rule applies to every virtual machine that has at least one of the tags.
@@ -37,8 +37,8 @@ struct RuleCommand: AsyncParsableCommand {
                 A rule is hard by default. The pool never chooses a server that would break a hard rule. With --soft, the rule is only a \
                 preference. You cannot add a hard rule that contradicts another hard rule.
 
-                  ovm rule add spread-db --anti-affinity --vm db01,db02,db03
-                  ovm rule add spread-web --anti-affinity --soft --tag role=web
+                  ovm rule create spread-db --anti-affinity --vm db01,db02,db03
+                  ovm rule create spread-web --anti-affinity --soft --tag role=web
                 """)
 
         /// The effect of the rule.
@@ -184,10 +184,10 @@ struct RuleCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete a rule.",
+            commandName: "delete", abstract: "Delete a rule.",
             discussion: """
-                  ovm rule rm spread-web --reason "one server is left"
-                """, aliases: ["delete"])
+                  ovm rule delete spread-web --reason "one server is left"
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -76,7 +76,7 @@ struct ServerCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "remove", abstract: "Remove a server from the pool.",
+            commandName: "delete", abstract: "Remove a server from the pool.",
             discussion: """
                 First migrate or stop all virtual machines on the server. If the server is dead, skip that step and run `ovm server \
                 declare-dead` before you remove the server.
@@ -86,8 +86,8 @@ struct ServerCommand: AsyncParsableCommand {
                 Each server has the secrets of the pool on its disk. The command lists them, each with the command that replaces it. An \
                 alert stays until that is done, or until `ovm pool secrets dismiss`.
 
-                  ovm server remove charlie --reason "sold"
-                """, aliases: ["rm", "delete"])
+                  ovm server delete charlie --reason "sold"
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -20,7 +20,7 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
             server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.
 
             If the server really was off, you can safely boot it later. The pool then uses it again. If the server is permanently lost, \
-            remove it with `ovm server remove`.
+            remove it with `ovm server delete`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
               ovm server declare-dead charlie --yes charlie

@@ -169,7 +169,7 @@ struct DiskCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete disks.",
+            commandName: "delete", abstract: "Delete disks.",
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
@@ -178,9 +178,9 @@ struct DiskCommand: AsyncParsableCommand {
 
                 The pool deletes only a file that it has made or adopted for this disk. Any other file stays.
 
-                  ovm disk rm data
-                  ovm disk rm web01-disk1 web01-disk2
-                """, aliases: ["delete"])
+                  ovm disk delete data
+                  ovm disk delete web01-disk1 web01-disk2
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

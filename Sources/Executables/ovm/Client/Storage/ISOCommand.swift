@@ -121,12 +121,12 @@ struct ISOCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete ISO files.",
+            commandName: "delete", abstract: "Delete ISO files.",
             discussion: """
                 An ISO file that is in a CD drive cannot be deleted. Eject it first with `ovm vm cd eject`.
 
-                  ovm iso rm debian
-                """, aliases: ["delete"])
+                  ovm iso delete debian
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -206,11 +206,11 @@ struct SnapshotCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete snapshots. The machine, its other snapshots and their clones do not change.",
+            commandName: "delete", abstract: "Delete snapshots. The machine, its other snapshots and their clones do not change.",
             discussion: """
-                  ovm snapshot rm web01 before-update
-                  ovm snapshot rm web01 --all
-                """, aliases: ["delete"])
+                  ovm snapshot delete web01 before-update
+                  ovm snapshot delete web01 --all
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -8,12 +8,12 @@ struct StorageAdoptCommand: AsyncParsableCommand {
         commandName: "adopt", abstract: "Adopt the virtual machines, templates and disks in a repository.",
         discussion: """
             A pool keeps a description of each machine, template and disk in its repositories. After the loss of all servers, found a new \
-            pool, run `ovm storage add PATH --take-over`, and then this command. It also brings back what the pool has forgotten after \
-            `ovm pool recover` or `ovm storage rm`.
+            pool, run `ovm storage create PATH --take-over`, and then this command. It also brings back what the pool has forgotten after \
+            `ovm pool recover` or `ovm storage delete`.
 
             It also reads a repository of Oracle VM 2.x or 3. First shut down the repository's virtual machines in Oracle VM. \
-            Then add the folder of each repository to the pool, for example with `ovm storage add /OVS` for 2.x, or with \
-            `ovm storage add /OVS/Repositories/ID --name old` for 3.
+            Then add the folder of each repository to the pool, for example with `ovm storage create /OVS` for 2.x, or with \
+            `ovm storage create /OVS/Repositories/ID --name old` for 3.
 
             Adopting registers the repository's contents in the pool. No files are moved or copied. The Oracle VM folders are adopted as \
             follows:

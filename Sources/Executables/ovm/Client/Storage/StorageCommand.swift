@@ -9,7 +9,7 @@ struct StorageCommand: AsyncParsableCommand {
         discussion: """
             A repository is a folder or an LVM thin pool. A virtual machine can migrate only to servers that can access its disks.
 
-              ovm storage add /OVS
+              ovm storage create /OVS
               ovm storage ls
               ovm storage check
             """,
@@ -19,7 +19,7 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add a folder or an LVM thin pool as a repository.",
+            commandName: "create", abstract: "Add a folder or an LVM thin pool as a repository.",
             discussion: """
                 The folder must exist. If it is on shared storage, first mount it under the same path on all servers. Existing files in \
                 the folder do not change.
@@ -27,10 +27,10 @@ struct StorageCommand: AsyncParsableCommand {
                 A repository belongs to one pool. If that pool is lost, or has stopped all machines with disks there, add --take-over. \
                 `ovm storage adopt` then brings back the machines, templates and disks.
 
-                  ovm storage add /OVS
-                  ovm storage add /srv/fast --name fast --server alpha
-                  ovm storage add vg0/thin
-                  ovm storage add /OVS --take-over
+                  ovm storage create /OVS
+                  ovm storage create /srv/fast --name fast --server alpha
+                  ovm storage create vg0/thin
+                  ovm storage create /OVS --take-over
                 """)
 
         @OptionGroup var options: ClientOptions
@@ -213,13 +213,13 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a repository from the pool, without deleting its files.",
+            commandName: "delete", abstract: "Remove a repository from the pool, without deleting its files.",
             discussion: """
                 You cannot remove a repository while a virtual machine or a template uses a disk in it. After the removal, the pool no \
                 longer lists the repository's disks and ISO files.
 
-                  ovm storage rm old --reason "replaced"
-                """, aliases: ["delete"])
+                  ovm storage delete old --reason "replaced"
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

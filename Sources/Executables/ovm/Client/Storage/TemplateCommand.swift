@@ -146,10 +146,10 @@ struct TemplateCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete a template and its disks. Virtual machines created from it are not affected.",
+            commandName: "delete", abstract: "Delete a template and its disks. Virtual machines created from it are not affected.",
             discussion: """
-                  ovm template rm debian11
-                """, aliases: ["delete"])
+                  ovm template delete debian11
+                """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption

@@ -106,7 +106,7 @@ struct PackageImport {
     }
 
     static func advice(about name: String) -> String {
-        "The uploaded file is kept in the pool as \"\(name)\" for 7 days, for another try. To delete it, run `ovm disk rm \(name)`.\n"
+        "The uploaded file is kept in the pool as \"\(name)\" for 7 days, for another try. To delete it, run `ovm disk delete \(name)`.\n"
     }
 
     /// The names that are tried for the file. Another account may have uploaded a file with the same name.

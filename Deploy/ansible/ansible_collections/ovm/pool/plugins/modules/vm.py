@@ -320,7 +320,7 @@ def update(module, machine, present, wished):
             if old != wish:
                 module.change("disk resize", disk["name"], size=wish)
     if new.get("cloud_init") is False:
-        module.change("vm cloud-init rm", name)
+        module.change("vm cloud-init delete", name)
     elif any(key in new for key in ("cloud_init", *CLOUD_INIT)):
         module.change("vm cloud-init set", name, **cloud_init_options(module, new))
         if "user_data" in new:
@@ -329,7 +329,7 @@ def update(module, machine, present, wished):
             module.warn(f"{name} is not off. Its guest reads the new cloud-init settings at its next boot.")
     for key, value in new.get("tags", {}).items():
         if value != present["tags"][key]:
-            module.change(*(("vm tag rm", name, key) if value is None else ("vm tag set", name, key, value)))
+            module.change(*(("vm tag delete", name, key) if value is None else ("vm tag set", name, key, value)))
 
 
 def delete(module, machine):
@@ -339,7 +339,7 @@ def delete(module, machine):
         if not module.params["force"]:
             raise Failure(f"{module.name} is {machine['status']}, so it cannot be deleted. Stop it first, or add `force: true`.")
         module.change("vm stop", module.name, force=True)
-    module.change("vm rm", module.name, disks=module.params["delete_disks"])
+    module.change("vm delete", module.name, disks=module.params["delete_disks"])
 
 
 def converge(module):
