@@ -62,6 +62,9 @@ struct BackupCommandTests {
 
         #expect(try disk(of: last, key: key, bytes: 12 << 20) == Data(contentsOf: image))
         #expect(try output("backup target ls -o json").contains("backup-target-on-own-disk"))
+        #expect(try ovm("backup delete \(last) 00000000 --force").status == 1)
+        #expect(try output("backup show \(last.prefix(8))").contains(last))
+        #expect(try output("backup plan show test").contains("last=1") && output("backup target show nas -o name") == "nas\n")
         #expect(try ovm("backup delete \(last)").errors.contains("--force"))
         #expect(try !(output("event ls -o json") + output("backup target ls -o json") + output("task ls -o json")).contains(key))
 

@@ -8,6 +8,7 @@ struct HelpTests {
     struct Command: Decodable {
         var commandName: String
         var shouldDisplay: Bool
+        var aliases: [String]?
         var abstract: String?
         var discussion: String?
         var superCommands: [String]?
@@ -16,7 +17,7 @@ struct HelpTests {
 
         var path: String { ((superCommands ?? []) + [commandName]).joined(separator: " ") }
         /// The command and its subcommands, without the parser's own `help`.
-        var all: [Command] { commandName == "help" || !shouldDisplay ? [] : [self] + (subcommands ?? []).flatMap(\.all) }
+        var all: [Command] { ["help", "play-rehearsal"].contains(commandName) ? [] : [self] + (subcommands ?? []).flatMap(\.all) }
         /// Whether the command has no subcommands.
         var isLeaf: Bool { (subcommands ?? []).allSatisfy { $0.commandName == "help" } }
     }
@@ -29,6 +30,9 @@ struct HelpTests {
         /// `positional`, `option` or `flag`.
         var kind: String?
         var names: [Name]?
+        var completionKind: Completion?
+
+        struct Completion: Decodable {}
 
         struct Name: Decodable {
             var kind: String
@@ -134,8 +138,8 @@ struct HelpTests {
     @Test(
         "after a command name of another tool, ours is suggested",
         arguments: [
-            ("vm list", "ls"), ("vm info", "show"), ("vm remove", "rm"), ("server del", "remove"), ("account remove", "revoke"),
-            ("rule create", "add"), ("vm shutdown", "stop"), ("vm destroy", "stop --force"), ("vm save", "suspend"),
+            ("vm list", "ls"), ("vm info", "show"), ("vm remove", "delete"), ("server del", "delete"), ("account remove", "delete"),
+            ("rule new", "create"), ("vm shutdown", "stop"), ("vm destroy", "stop --force"), ("vm save", "suspend"),
             ("server evacuate", "maintenance on"), ("task abort", "cancel"),
         ])
     func knowsOthers(_ line: String, _ ours: String) throws {

@@ -11,6 +11,8 @@ struct OVM: AsyncParsableCommand {
               First server:     ovm pool bootstrap --name POOL
               Other servers:    ovm pool join  # with a token from `ovm pool token create`
               Try it out here:  ovm pool demo  # real agents, simulated Xen
+
+            `ovm manual` also describes the commands for the services of a server, such as `ovm agent`.
             """,
         version: ProgramVersion.text,
         subcommands: [
@@ -52,6 +54,6 @@ struct PoolCommand: AsyncParsableCommand {
 /// `ovm agent`
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "agent", abstract: "Run this server's agent, or shut down its guests.",
+        commandName: "agent", abstract: "Run this server's agent, or shut down its guests.", shouldDisplay: false,
         subcommands: [AgentRunCommand.self, AgentSetAddressCommand.self, AgentStopGuestsCommand.self, AgentThawCommand.self])
 }

@@ -138,9 +138,10 @@ def judge(descriptor, folder, ovm):
     pack(descriptor, files, folder)
     result = ovm("vm", "import", folder / "machine.ova", "--dry-run", "--format", "raw", "-o", "json")
     ovm("disk", "delete", "machine.ova")
-    if '"interfaces"' not in result.stdout:
+    results = json.loads(result.stdout)["results"]
+    if not results:
         return "refused", result.stderr.strip().splitlines()[0]
-    machine = json.loads(result.stdout)
+    machine = results[0]
     found = machine | {
         "disks": sorted(d["sizeMiB"] for d in machine["disks"] if not d["isCDROM"]),
         "media": sum(d["isCDROM"] and "source" in d for d in machine["disks"]),

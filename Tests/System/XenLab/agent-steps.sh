@@ -105,7 +105,7 @@ refuses() {
   [ $status = 1 ] && grep -m1 "$1" "$work/refusal"
 }
 # of NAME KEY: prints a value from the document of a virtual machine.
-of() { pool vm show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin).get(sys.argv[1], ""))' "$2"; }
+of() { pool vm show "$1" -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); sys.exit(1) if "errors" in d else print(d.get(sys.argv[1], ""))' "$2"; }
 is() { [ "$(of "$1" status)" = "$2" ]; }
 becomes() { until_true $PATIENCE "is $1 $2"; }
 # rests NAME: waits until no task is working on the virtual machine.
@@ -255,7 +255,7 @@ PYTHON
 }
 joins() {
   local token
-  token=$(pool pool token create -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["token"])')
+  token=$(pool pool token create -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["results"][0]["token"])')
   # A master on a busy machine may not answer in time. Nothing has changed then.
   in_dom0 "-$1" "until_true $PATIENCE \"echo $token | ovm pool join --address 10.77.0.$1:8899 --query 10.77.0.$1:4443 ${roots[*]} --no-start\""
   slow_down "$1"

@@ -18,7 +18,7 @@ as_user() {
 logs_in() {
   mkdir "$work/user"
   pool account create anna --role user --group shop -o json | python3 -c 'import json, sys
-json.dump(json.load(open(sys.argv[1])) | {"token": json.load(sys.stdin)["token"]}, sys.stdout)' "$work/pool.json" > "$work/user/pool.json"
+json.dump(json.load(open(sys.argv[1])) | {"token": json.load(sys.stdin)["results"][0]["token"]}, sys.stdout)' "$work/pool.json" > "$work/user/pool.json"
   chmod 600 "$work/user/pool.json"
 }
 path() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["path"])'; }

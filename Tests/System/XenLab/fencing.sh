@@ -142,7 +142,7 @@ if wants rolling; then
   needs "rolling reboot: begins" '
     runs > "$work/runs"
     until_true $PATIENCE "pool pool reboot --dry-run"
-    pool pool reboot --yes --no-wait -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"id\"])" > "$work/task"'
+    pool pool reboot --yes --no-wait -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"tasks\"][0][\"id\"])" > "$work/task"'
   for turn in first second third; do
     needs "  the $turn server reboots" '
       until_true $((2 * PATIENCE)) "next_off || [ \"\$(reboot_state)\" = failed ]"

@@ -13,7 +13,7 @@ servers="1 2"
 export SPARE=1024 TOOLS=1 MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
 
-disk() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin).get(sys.argv[1], ""))' "$2"; }
+disk() { pool disk show "$1" -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); sys.exit(1) if "errors" in d else print(d.get(sys.argv[1], ""))' "$2"; }
 mirrors() { in_dom0 "-$1" "until_true $PATIENCE 'dmsetup table | grep -q mirror'"; }
 # slowly on|off: lets the kernel of server 1 copy for a hundredth of the time.
 slowly() {

@@ -114,7 +114,8 @@ def disks(folder, reader, count):
         out += subprocess.run([OVM, "vm", "config", "check", "-o", "json", *files], capture_output=True, text=True).stdout
         while place < len(out.rstrip()):
             document, place = decoder.raw_decode(out, place)
-            found[int(document["name"][1:])] = document
+            if "exitStatus" not in document:
+                found[int(document["name"][1:])] = document
             place += len(out[place:]) - len(out[place:].lstrip())
     for i, (spec, theirs) in enumerate(zip(specs, xl(reader, texts, ["disk"]))):
         theirs = theirs.removeprefix("disk=[").split("\3")[0]

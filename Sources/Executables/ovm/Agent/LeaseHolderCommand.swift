@@ -27,7 +27,7 @@ struct LeaseHolderCommand: AsyncParsableCommand {
             On a server without systemd, start it before the agent:
 
               ovm lease-holder --data /var/lib/ovm
-            """)
+            """, shouldDisplay: false)
 
     @Option(help: "The data directory of the agent.", completion: .directory)
     var data = DataDirectory.standardPath

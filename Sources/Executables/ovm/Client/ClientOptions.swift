@@ -82,6 +82,29 @@ struct MemoryArgument: Sendable {
     }
 }
 
+/// A new size on the command line: `80G`, or `+10G` for that much more than now.
+struct SizeChange: Sendable {
+    let isRelative: Bool
+    /// The size or the increase, in MiB.
+    let amount: Int
+
+    /// The value of a limit that does not exist.
+    static let unlimited = SizeChange(isRelative: false, amount: 0)
+
+    /// The new size in MiB. Only a relative size asks for the present one.
+    func mebibytes(from present: () async throws -> Int) async rethrows -> Int { isRelative ? applied(to: try await present()) : amount }
+
+    func applied(to present: Int) -> Int { isRelative ? present + amount : amount }
+}
+
+extension SizeChange {
+    init(text: String) throws {
+        isRelative = text.hasPrefix("+")
+        amount = try MemoryArgument(text: String(text.trimmingPrefix("+"))).mebibytes
+        guard !isRelative || amount <= Int32.max else { throw ValidationError("The increase is too large. Enter one such as +10G.") }
+    }
+}
+
 /// A time on the command line, such as `3h`.
 struct TimeArgument: ExpressibleByArgument, Sendable {
     let seconds: Int64

@@ -124,7 +124,8 @@ enum ClientSession {
             if case .problem(let problem) = error, let refusal = ExplanationText.refusalLines(of: problem) {
                 lines = refusal.map(TextTable.printable)
             }
-            Console.complain(lines.joined(separator: "\n"))
+            Console.remark(lines.joined(separator: "\n"))
+            ReportCollector.add(.fault(CommandFault(error)))
             return ExitCode(error.exitCode)
         case let error as PoolFileError:
             Console.complain(error.message)
@@ -148,7 +149,9 @@ extension PoolClient {
             try await isOwn ? Self.asking(afterBegun: begun) { () throws(ClientError) in try await follow(begun) } : follow(begun)
         }
         guard task.status == "done" else {
-            Console.complain(TaskText.sentence(ofUnsuccessful: task))
+            let cause = TaskText.sentence(ofUnsuccessful: task)
+            Console.remark(cause)
+            ReportCollector.add(.fault(CommandFault(.taskFailed(cause: cause))))
             throw ExitCode(1)
         }
         return task
@@ -161,6 +164,7 @@ extension PoolClient {
         let start = ContinuousClock.now
         var line = TaskLine(isTerminal: Console.isErrorTerminal, isOneOfMany: isOneOfMany)
         return try await waitForTask(id) { task in
+            if task.hasEnded { ReportCollector.add(.task(task)) }
             if let text = line.text(of: task, after: ContinuousClock.now - start) { Console.note(text) }
         }
     }

@@ -17,6 +17,14 @@ extension CompletionKind {
     static let repositoryNames = names(of: .repository)
     static let diskNames = names(of: .disk)
     static let isoNames = names(of: .iso)
+    static let backupIDs = names(of: .backup)
+    static let targetNames = names(of: .backupTarget)
+    static let planNames = names(of: .backupPlan)
+    static let snapshotNames = names(of: .snapshot)
+    static let accessTokenNumbers = names(of: .accessToken)
+    static let keyNumbers = names(of: .sshKey)
+    static let deletedDiskNames = names(of: .deletedDisk)
+    static let listedAlerts = names(of: .listedAlert)
     static let volumeNames = names(of: .volume)
     static let templateNames = names(of: .template)
 
@@ -33,6 +41,11 @@ extension CompletionKind {
     /// Names of groups, separated by commas.
     static let groupLists = CompletionKind.custom { (words: [String], cursor: Int, typed: String) async -> [String] in
         await completion(words, cursor).list(of: .group, typed: typed)
+    }
+
+    /// Names of backup targets, separated by commas.
+    static let targetLists = CompletionKind.custom { (words: [String], cursor: Int, typed: String) async -> [String] in
+        await completion(words, cursor).list(of: .backupTarget, typed: typed)
     }
 
     /// Names of rules, separated by commas.

@@ -18,6 +18,7 @@ struct Console: Sendable {
 
     /// Prints `document`, or the text that `people` makes of it.
     func show(_ document: some NamedDocument, people: () -> some StyledText) throws {
+        guard !ReportCollector.takesResults else { return try ReportCollector.add(result: document) }
         try sink(answers.text(of: document, people: people))
     }
 
@@ -28,6 +29,7 @@ struct Console: Sendable {
 
     /// Writes to standard output.
     static func write(_ text: String) throws {
+        ReportCollector.noteOutput()
         do {
             try FileStream.standardOutput.write(Array(text.utf8))
         } catch {
@@ -36,12 +38,21 @@ struct Console: Sendable {
         }
     }
 
-    /// Writes `ovm: SENTENCE` to standard error.
-    static func complain(_ sentence: String) { note("ovm: \(sentence)\n") }
+    /// Writes the error `ovm: SENTENCE` to standard error, and adds it to the report for programs.
+    static func complain(_ sentence: String) {
+        remark(sentence)
+        ReportCollector.add(.fault(CommandFault(sentence)))
+    }
+
+    /// Writes `ovm: SENTENCE` to standard error only.
+    static func remark(_ sentence: String) { note("ovm: \(sentence)\n") }
+
+    /// Whether a person can answer a question.
+    static var canAsk: Bool { isatty(STDIN_FILENO) == 1 && isErrorTerminal }
 
     /// Asks on the terminal, and returns the line that the user types. Nil if there is no terminal to ask on.
     static func answer(to question: String) -> String? {
-        guard isatty(STDIN_FILENO) == 1, isErrorTerminal else { return nil }
+        guard canAsk else { return nil }
         note(question)
         return readLine()?.withoutOuterSpaces
     }

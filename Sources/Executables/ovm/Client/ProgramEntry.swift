@@ -10,22 +10,48 @@ extension AsyncParsableCommand {
     /// Parses the arguments, runs the command, and ends the process with the command's exit status.
     static func runAsProgram() async {
         if let script = CompletionScript.text(of: self, for: Array(CommandLine.arguments.dropFirst())) { return print(script) }
+        let path = CommandPath(Array(CommandLine.arguments.dropFirst()), below: self)
+        let parsed: Result<any ParsableCommand, any Error>
+        var isAction = false
         do {
-            var command = try await asyncParseAsRoot(nil)
+            let command = try await asyncParseAsRoot(path.words)
+            isAction = path.isAction(command)
+            parsed = .success(command)
+        } catch {
+            parsed = .failure(error)
+        }
+        guard let form = path.output, form == .json || form == .yaml else { Glibc.exit(await exitStatus(of: parsed, path)) }
+        let collector = ReportCollector(isAction: isAction)
+        let status = await ReportCollector.current.withValue(collector) { await exitStatus(of: parsed, path) }
+        do {
+            if let report = await collector.finish(exitStatus: status) { try Console.write(AnswerForm(form).text(of: report) { "" }) }
+        } catch {
+            if status == 0 { exit(withError: error) }
+        }
+        Glibc.exit(status)
+    }
+
+    /// Runs the command, and prints its error.
+    private static func exitStatus(of parsed: Result<any ParsableCommand, any Error>, _ path: CommandPath) async -> Int32 {
+        do {
+            var command = try parsed.get()
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
                 try command.run()
             }
-        } catch  where exitCode(for: error) == .validationFailure {
-            if let sentence = unknownCommand(in: CommandLine.arguments.dropFirst()) {
-                Console.complain(sentence)
-            } else {
-                Console.note(fullMessage(for: error) + "\n")
-            }
-            Glibc.exit(wrongUsage)
+            return 0
+        } catch let status as ExitCode {
+            return status.rawValue
         } catch {
-            exit(withError: error)
+            let status = exitCode(for: error)
+            // The help, the version and a completion arrive as errors.
+            if status == .success { exit(withError: error) }
+            let isUsage = status == .validationFailure
+            let unknown = isUsage ? unknownCommand(in: path.words) : nil
+            if let unknown { Console.remark(unknown) } else { Console.note(fullMessage(for: error) + "\n") }
+            ReportCollector.add(.fault(CommandFault(code: isUsage ? "wrong-usage" : "failed", unknown ?? message(for: error))))
+            return isUsage ? wrongUsage : status.rawValue
         }
     }
 
@@ -42,7 +68,7 @@ extension AsyncParsableCommand {
                     TextTable.printable("The option \(word) must come after the command. Write `\($0)`.")
                 }
             }
-            guard let next = subcommands.first(where: { $0._commandName == word || $0.configuration.aliases.contains(word) }) else {
+            guard let next = subcommands.first(where: { $0._commandName == word }) else {
                 let line = path.joined(separator: " ")
                 let names = subcommands.map { $0._commandName }
                 let meant = FamiliarWord.meaning(of: word, among: names) ?? NearestName.find(word, among: names)

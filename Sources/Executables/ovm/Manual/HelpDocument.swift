@@ -11,14 +11,13 @@ package struct HelpCommand: Decodable, Hashable, Sendable {
     package var superCommands: [String]?
     package var subcommands: [HelpCommand]?
     package var arguments: [HelpArgument]?
-    package var shouldDisplay: Bool
 
     /// The full name, such as `ovm vm start`.
     var path: String { ((superCommands ?? []) + [commandName]).joined(separator: " ") }
 
-    /// The command and its visible subcommands, without the parser's own `help`.
+    /// The command and its subcommands, without the parser's own `help` and the one that only the program itself runs.
     var shown: [HelpCommand] {
-        shouldDisplay && commandName != "help" ? [self] + (subcommands ?? []).flatMap(\.shown) : []
+        !["help", "play-rehearsal"].contains(commandName) ? [self] + (subcommands ?? []).flatMap(\.shown) : []
     }
 
     /// The command's own arguments. --help and --version are left out, because every command has them.

@@ -23,7 +23,7 @@ struct SimulatedHostCommand: AsyncParsableCommand {
             To set the host's capacity, edit simulated.json in the data directory.
 
               ovm simulated-host --data /var/lib/ovm
-            """)
+            """, shouldDisplay: false)
 
     @Option(help: "The data directory of the agent.", completion: .directory)
     var data: String

@@ -115,6 +115,30 @@ package enum BackupText {
             table: table, emptiness: plans.isEmpty ? "The pool has no backup plan. To add one, read `ovm backup plan create --help`." : nil)
     }
 
+    package static func properties(of backup: BackupDocument) -> PropertyList {
+        var list = listing(of: BackupListDocument(backups: [backup], faults: [])).table.properties
+        list.add("disk sizes", backup.disks.map { "\($0.name): \(QuantityText.bytes(max(0, $0.bytes)))" })
+        list.add("uuid", backup.uuid)
+        list.add("whole id", backup.id)
+        return list
+    }
+
+    package static func properties(of target: BackupTargetDocument) -> PropertyList {
+        var list = listing(of: [target]).table.properties
+        list.add("host keys", target.hostKeys)
+        list.add("fault", target.fault?.whole)
+        list.add("warnings", (target.warnings ?? []).map(\.whole))
+        return list
+    }
+
+    package static func properties(of plan: BackupPlanDocument) -> PropertyList {
+        var list = listing(of: [plan]).table.properties
+        list.add("named vms", plan.vms)
+        list.add("test text", plan.testText)
+        list.add("test timeout", plan.testTimeoutSeconds.map { QuantityText.duration(seconds: Int64($0)) })
+        return list
+    }
+
     package static func sentence(of plan: BackupPlanDocument) -> String {
         let what = "\(QuantityText.count(plan.machines, "virtual machine")) to \(plan.targets?.joined(separator: " and ") ?? "")"
         guard plan.isOn else { return "The plan \(plan.name) is off. To switch it on, run `ovm backup plan set \(plan.name) --on`." }
@@ -186,6 +210,10 @@ extension BackupFileDocument: NamedDocument {
 
 extension BackupFilesDocument: NamedDocument {
     package var names: [String] { files.map(\.name) }
+}
+
+extension BackupDocument: NamedDocument {
+    package var names: [String] { [id] }
 }
 
 extension BackupListDocument: NamedDocument {

@@ -3,8 +3,8 @@ package enum FamiliarWord {
     /// Our names by theirs. The first existing one is used. It can include an option, after a blank.
     private static let ours: [String: [String]] = [
         "list": ["ls"], "info": ["show"], "describe": ["show"], "get": ["show"], "status": ["show"], "log": ["ls"], "logs": ["ls"],
-        "remove": ["rm", "revoke"], "del": ["rm", "remove", "revoke"], "passwd": ["password"], "rotate": ["rotate-token"],
-        "create": ["add"], "add": ["create"], "new": ["create", "add"], "define": ["create"], "modify": ["set"], "config": ["set"],
+        "remove": ["delete"], "del": ["delete"], "revoke": ["delete"], "passwd": ["password"], "rotate": ["rotate-token"],
+        "new": ["create"], "define": ["create"], "modify": ["set"], "config": ["set"],
         "startup": ["start"], "boot": ["start"], "run": ["start"], "shutdown": ["stop"], "halt": ["stop"], "poweroff": ["stop"],
         "destroy": ["stop --force"], "kill": ["stop --force"], "restart": ["reboot"], "reset": ["reboot --force"], "save": ["suspend"],
         "restore": ["resume"], "managedsave": ["suspend"], "hibernate": ["suspend"], "evacuate": ["maintenance on"], "move": ["migrate"],

@@ -22,6 +22,14 @@ package struct NameCompletion: Sendable {
         case repository
         case disk
         case iso
+        case backup
+        case backupTarget
+        case backupPlan
+        case snapshot
+        case accessToken
+        case sshKey
+        case deletedDisk
+        case listedAlert
         case template
         /// A machine's disk, an ISO file or another volume.
         case volume
@@ -85,6 +93,10 @@ package struct NameCompletion: Sendable {
         }
     }
 
+    private func account(_ client: PoolClient) async throws -> String {
+        if let name = words.value(of: "--account") { name } else { try await client.ownAccount().name }
+    }
+
     private func read(_ noun: Noun, _ client: PoolClient) async throws -> [String] {
         switch noun {
         case .machine: return try await client.machines().names
@@ -99,6 +111,16 @@ package struct NameCompletion: Sendable {
         case .repository: return try await client.repositories().names
         case .disk: return try await client.volumes(kind: "disk").names
         case .iso: return try await client.volumes(kind: "iso").names
+        case .backup: return try await client.readAll(BackupAPI.listBackups).backups.map { String($0.id.prefix(8)) }
+        case .backupTarget: return try await client.readAll(BackupAPI.listBackupTargets).names
+        case .backupPlan: return try await client.readAll(BackupAPI.listBackupPlans).names
+        case .snapshot:
+            guard let machine = words.operandBeforeCursor else { return [] }
+            return try await client.readAll(SnapshotAPI.listSnapshots, query: ["vm": machine]).elements.map(\.name)
+        case .accessToken: return try await client.accessTokens(of: account(client)).names
+        case .sshKey: return try await client.call(NetworkAPI.showAccountKeys, account(client)).keys.indices.map { String($0 + 1) }
+        case .deletedDisk: return try await client.bin(of: nil).volumes.map(\.name)
+        case .listedAlert: return try await client.call(AlertAPI.listAlerts).names
         case .volume: return try await client.volumes().names
         case .template: return try await client.templates().names
         case .tag:

@@ -57,6 +57,16 @@ package struct TextTable: Hashable, Sendable, StyledText {
     /// The table with its headings. Each line ends with a line feed, without trailing blanks.
     package var text: String { text(in: TextStyle()) }
 
+    /// The filled cells of the first row, one in a line.
+    package var properties: PropertyList {
+        var list = PropertyList()
+        for (column, cell) in zip(columns, rows.first ?? []) where !cell.text.isEmpty {
+            let name = column.heading.lowercased()
+            if cell.isStatus { list.add(name, status: cell.text) } else { list.add(name, cell.text) }
+        }
+        return list
+    }
+
     package func text(in style: TextStyle) -> String {
         let shown = columns.indices.filter { style.isWide || !columns[$0].isWide }
         let lines = (style.hasHeadings ? [columns.map { Cell($0.heading) }] : []) + rows

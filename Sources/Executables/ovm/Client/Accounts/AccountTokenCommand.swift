@@ -6,7 +6,7 @@ import ArgumentParser
 struct AccountTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token", abstract: "Manage the access tokens of an account.",
-        subcommands: [List.self, Create.self, Remove.self])
+        subcommands: [List.self, Show.self, Create.self, Remove.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -72,7 +72,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
-        @Argument(help: "The token's number from `ovm account token ls`.") var number: UInt64
+        @Argument(help: "The token's number from `ovm account token ls`.", completion: .accessTokenNumbers) var number: UInt64
         @Option(help: ArgumentHelp("The account's name (default: your own account).", valueName: "name"), completion: .accountNames)
         var account: String?
 
@@ -81,6 +81,25 @@ struct AccountTokenCommand: AsyncParsableCommand {
                 let name = if let account { account } else { try await client.ownAccount().name }
                 try await client.removeToken(number, of: name)
                 try console.confirm(DoneDocument(), "Token \(number) of account \(name) was revoked.")
+            }
+        }
+    }
+}
+
+extension AccountTokenCommand {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a token of an account, without its secret.", discussion: "  ovm account token show 117")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The number from `ovm account token ls`.", completion: .accessTokenNumbers) var number: String
+        @OptionGroup var owner: AccountKeyCommand.Owner
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let all = try await client.accessTokens(of: owner.name(client)).elements
+                let found = try ListedObject(number, of: "account token", among: all) { String($0.number) }
+                try console.show(found) { AccountText.table(of: [found.document]).properties }
             }
         }
     }

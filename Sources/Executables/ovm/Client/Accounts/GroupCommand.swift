@@ -69,10 +69,17 @@ struct GroupCommand: AsyncParsableCommand {
         @Argument(help: "The group's name: 1 to 63 characters (A-Z a-z 0-9 . _ -).") var name: String
         @OptionGroup var limits: GroupLimitArguments
 
+        func validate() throws {
+            guard limits.memory?.isRelative != true, limits.disk?.isRelative != true else {
+                throw ValidationError("A new group has no limit to raise. Enter the size without +.")
+            }
+        }
+
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let request = CreateGroupRequest(
-                    name: name, memoryLimitMiB: limits.memory?.count, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: limits.disk?.count
+                    name: name, memoryLimitMiB: limits.memory?.amount, virtualCPULimit: limits.vcpus?.count,
+                    diskLimitMiB: limits.disk?.amount
                 )
                 try console.confirm(try await client.createGroup(request), "Group \"\(name)\" was created.")
             }
@@ -105,8 +112,14 @@ struct GroupCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
+                func present(_ limit: Int?, _ option: String) throws -> Int {
+                    if let limit, limit > 0 { return limit }
+                    throw ClientError.badRequest(cause: "Group \"\(group)\" has no limit for \(option) to raise. Enter the size without +.")
+                }
+                let memory = try await limits.memory?.mebibytes { try await present(client.group(group).memoryLimitMiB, "--memory") }
+                let disk = try await limits.disk?.mebibytes { try await present(client.group(group).diskLimitMiB, "--disk") }
                 let request = ChangeGroupRequest(
-                    name: name, memoryLimitMiB: limits.memory?.count, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: limits.disk?.count
+                    name: name, memoryLimitMiB: memory, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: disk
                 )
                 let changed = try await client.changeGroup(group, request)
                 try console.show(changed) { AccountText.properties(of: changed) }
@@ -140,9 +153,10 @@ struct GroupLimitArguments: ParsableArguments {
     struct Limit: Sendable { let count: Int }
 
     @Option(
-        help: ArgumentHelp("The total memory limit for running virtual machines, such as 64G ('none': no limit).", valueName: "size"),
-        transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
-    var memory: Limit?
+        help: ArgumentHelp(
+            "The total memory limit for running virtual machines, such as 64G or +8G ('none': no limit).", valueName: "size"),
+        transform: { try $0 == "none" ? SizeChange.unlimited : SizeChange(text: $0) })
+    var memory: SizeChange?
 
     @Option(
         help: ArgumentHelp("The total virtual CPU limit for running virtual machines ('none': no limit).", valueName: "count"),
@@ -154,7 +168,7 @@ struct GroupLimitArguments: ParsableArguments {
     var vcpus: Limit?
 
     @Option(
-        help: ArgumentHelp("The maximum total size of the group's disks, such as 2T ('none': no limit).", valueName: "size"),
-        transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
-    var disk: Limit?
+        help: ArgumentHelp("The maximum total size of the group's disks, such as 2T or +1T ('none': no limit).", valueName: "size"),
+        transform: { try $0 == "none" ? SizeChange.unlimited : SizeChange(text: $0) })
+    var disk: SizeChange?
 }

@@ -17,7 +17,7 @@ struct AlertCommands: AsyncParsableCommand {
               ovm alert set --mail-to ops@example.org --mail-server smtp://mail.example.org
               ovm alert test
             """,
-        subcommands: [List.self, Acknowledge.self, Mute.self, Reset.self, Settings.self, Change.self, Unset.self, Test.self])
+        subcommands: [List.self, Show.self, Acknowledge.self, Mute.self, Reset.self, Settings.self, Change.self, Unset.self, Test.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -178,8 +178,7 @@ struct AlertCommands: AsyncParsableCommand {
                   ovm alert test --server xen2
                 """)
 
-        @Option(help: ArgumentHelp("The server that sends. Default: any.", valueName: "name"))
-        var server: String?
+        @Option(help: ArgumentHelp("The server that sends. Default: any.", valueName: "name"), completion: .serverNames) var server: String?
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -208,6 +207,25 @@ struct AlertCommands: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let settings = try await client.call(AlertAPI.changeAlertSettings, body: request)
             try console.confirm(settings, AlertText.sentence(of: settings))
+        }
+    }
+}
+
+extension AlertCommands {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show an alert, with its remedy.", discussion: "  ovm alert show 12")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The number from `ovm alert ls`.", completion: .listedAlerts) var number: String
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                var list = try await client.call(AlertAPI.listAlerts, query: ["all": "true"])
+                let found = try ListedObject(number, of: "alert", among: list.alerts) { String($0.id) }
+                list.alerts = [found.document]
+                try console.show(found) { AlertText.listing(of: list) }
+            }
         }
     }
 }

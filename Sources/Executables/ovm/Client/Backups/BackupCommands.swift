@@ -17,7 +17,8 @@ struct BackupCommands: AsyncParsableCommand {
               ovm backup restore 3f2a9c1e
             """,
         subcommands: [
-            Run.self, List.self, Status.self, Remove.self, BackupRestoreCommand.self, BackupAttachCommand.self, BackupTestCommand.self,
+            Run.self, List.self, Show.self, Status.self, Remove.self, BackupRestoreCommand.self, BackupAttachCommand.self,
+            BackupTestCommand.self,
             BackupTestsCommand.self, BackupFilesCommand.self, BackupDownloadCommand.self, BackupTargetCommand.self, BackupPlanCommand.self,
         ])
 
@@ -36,7 +37,8 @@ struct BackupCommands: AsyncParsableCommand {
         @Argument(help: "The virtual machine.", completion: .machineNames) var name: String
         @Flag(help: "For administrators: the name is that of a disk without a machine.") var disk = false
         @Option(
-            help: ArgumentHelp("For administrators: the target. Default: that of the machine's plan, or the first.", valueName: "target"))
+            help: ArgumentHelp("For administrators: the target. Default: that of the machine's plan, or the first.", valueName: "target"),
+            completion: .targetNames)
         var to: String?
         @Flag(help: "Ask the guest's qemu-ga to freeze its file systems for the moment.") var freeze = false
         @OptionGroup var options: ClientOptions
@@ -117,21 +119,44 @@ struct BackupCommands: AsyncParsableCommand {
                   ovm backup delete 4f2a9c1e
                 """)
 
-        @Argument(help: "The identifiers, as `ovm backup ls` shows them.") var ids: [String]
+        @Argument(help: "The identifiers, as `ovm backup ls` shows them.", completion: .backupIDs) var ids: [String]
         @Flag(help: "Also delete the last backup of a machine.") var force = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason, isStream: ids.count > 1, limits: .readingBackups) {
+            try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) {
                 client, console in
-                for id in ids {
+                var distinct = ids
+                if ids.count > 1 {
+                    let list = try await client.readAll(BackupAPI.listBackups)
+                    var seen: Set<String> = []
+                    distinct = try ids.filter { seen.insert(try list.backup($0).id).inserted }
+                }
+                for id in distinct {
                     let done = try await client.call(BackupAPI.deleteBackup, id, query: ["force": force ? "true" : nil])
                     guard let task = done.task else { continue }
                     if !wait.noWait { _ = try await client.finish(task) }
                     try console.confirm(done, wait.noWait ? "Task \(task) deletes backup \(id)." : "Backup \(id) was deleted.")
                 }
+            }
+        }
+    }
+}
+
+extension BackupCommands {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a backup.", discussion: "  ovm backup show 3f2a9c1e")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The identifier from `ovm backup ls`.", completion: .backupIDs) var id: String
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let backup = try await client.readAll(BackupAPI.listBackups).backup(id)
+                try console.show(backup) { BackupText.properties(of: backup) }
             }
         }
     }

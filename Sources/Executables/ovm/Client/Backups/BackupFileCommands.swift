@@ -13,7 +13,7 @@ struct BackupFilesCommand: AsyncParsableCommand {
               ovm backup files 3f2a9c1e /xvda1/etc
             """)
 
-    @Argument(help: "The backup, as `ovm backup ls` shows it.") var id: String
+    @Argument(help: "The backup, as `ovm backup ls` shows it.", completion: .backupIDs) var id: String
     @Argument(help: "The folder. Without it, the command lists the volumes.") var path: String?
     @OptionGroup var options: ClientOptions
 
@@ -38,7 +38,7 @@ struct BackupDownloadCommand: AsyncParsableCommand {
               ovm backup download 3f2a9c1e /vg0-home/anna/notes.txt --to notes-monday.txt
             """)
 
-    @Argument(help: "The backup, as `ovm backup ls` shows it.") var id: String
+    @Argument(help: "The backup, as `ovm backup ls` shows it.", completion: .backupIDs) var id: String
     @Argument(help: "The file, beginning with a volume of `ovm backup files`.") var path: String
     @Option(help: ArgumentHelp("The new file. Default: the same name in the current folder.", valueName: "file"), completion: .file())
     var to: String?

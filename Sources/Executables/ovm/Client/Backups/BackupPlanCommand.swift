@@ -13,17 +13,22 @@ struct BackupPlanCommand: AsyncParsableCommand {
               ovm backup plan create nightly --tag env=prod --at 02:00 --keep daily=7,weekly=4
               ovm backup plan ls
             """,
-        subcommands: [Add.self, List.self, Change.self, Run.self, Remove.self])
+        subcommands: [Add.self, List.self, Show.self, Change.self, Run.self, Remove.self])
 
     /// The values of a plan. The pool checks them.
     struct PlanOptions: ParsableArguments {
         @Option(help: ArgumentHelp("Select the machines with this tag. You can repeat the option.", valueName: "key[=value]"))
         var tag: [String] = []
-        @Option(help: ArgumentHelp("Add these machines to the plan.", valueName: "vm,vm")) var vm: [NameListArgument] = []
-        @Option(help: ArgumentHelp("Add these groups to the plan, with their present and future machines.", valueName: "group,group"))
+        @Option(help: ArgumentHelp("Add these machines to the plan.", valueName: "vm,vm"), completion: .machineLists)
+        var vm: [NameListArgument] = []
+        @Option(
+            help: ArgumentHelp("Add these groups to the plan, with their present and future machines.", valueName: "group,group"),
+            completion: .groupLists)
         var group: [NameListArgument] = []
         @Flag(inversion: .prefixedNo, help: "Select all machines.") var all: Bool?
-        @Option(help: ArgumentHelp("The targets, with commas between them. A new plan has the pool's only one.", valueName: "targets"))
+        @Option(
+            help: ArgumentHelp("The targets, with commas between them. A new plan has the pool's only one.", valueName: "targets"),
+            completion: .targetLists)
         var to: [NameListArgument] = []
         @Option(help: ArgumentHelp("The time of the day. A new plan has 02:00.", valueName: "hh:mm")) var at: String?
         @Option(help: ArgumentHelp("The period: 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h. A new plan has 24h.", valueName: "time"))
@@ -172,11 +177,14 @@ struct BackupPlanCommand: AsyncParsableCommand {
                   ovm backup plan set nightly --off
                 """)
 
-        @Argument(help: "The plan.") var name: String
+        @Argument(help: "The plan.", completion: .planNames) var name: String
         @OptionGroup var plan: PlanOptions
-        @Option(name: .customLong("remove-vm"), help: ArgumentHelp("Remove these machines from the plan.", valueName: "vm,vm"))
+        @Option(
+            name: .customLong("remove-vm"), help: ArgumentHelp("Remove these machines from the plan.", valueName: "vm,vm"),
+            completion: .machineLists)
         var removeVM: [NameListArgument] = []
-        @Option(help: ArgumentHelp("Remove these groups from the plan.", valueName: "group,group")) var removeGroup: [NameListArgument] = []
+        @Option(help: ArgumentHelp("Remove these groups from the plan.", valueName: "group,group"), completion: .groupLists)
+        var removeGroup: [NameListArgument] = []
         @Flag(help: "Remove all former tags from the plan.") var removeTags = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -212,7 +220,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
                   ovm backup plan run nightly
                 """)
 
-        @Argument(help: "The plan.") var name: String
+        @Argument(help: "The plan.", completion: .planNames) var name: String
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
@@ -229,13 +237,29 @@ struct BackupPlanCommand: AsyncParsableCommand {
                 }
                 var list = try await client.readAll(BackupAPI.listBackupStatus)
                 list.elements.removeAll { !$0.results.contains { $0.plans.contains(name) } }
-                try console.show(list) { BackupText.listing(of: list.elements) }
+                if ReportCollector.takesResults {
+                    try report(plan, list.elements)
+                } else {
+                    try console.show(list) { BackupText.listing(of: list.elements) }
+                }
                 let faults = try await client.readAll(BackupAPI.listBackupTargets).elements.filter {
                     $0.plans.contains(name) && $0.fault != nil
                 }
                 for target in faults { Console.complain(TextTable.printable("\(target.name): \(target.fault?.whole ?? "")")) }
                 let hasFailed = list.elements.flatMap(\.results).contains { $0.plans.contains(name) && $0.fault != nil }
                 if hasFailed || !faults.isEmpty { throw ExitCode.failure }
+            }
+        }
+
+        /// The result for programs is the plan, as with --no-wait. Each failed backup is an error.
+        private func report(_ begun: BackupPlanDocument, _ machines: [BackupStatusDocument]) throws {
+            var plan = begun
+            plan.due = 0
+            try ReportCollector.add(result: plan)
+            for machine in machines {
+                for result in machine.results where result.plans.contains(name) {
+                    if let fault = result.fault { ReportCollector.add(.fault(CommandFault(fault.whole, object: machine.vm))) }
+                }
             }
         }
     }
@@ -247,7 +271,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
                   ovm backup plan delete nightly
                 """)
 
-        @Argument(help: "The plan.") var name: String
+        @Argument(help: "The plan.", completion: .planNames) var name: String
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
 
@@ -255,6 +279,24 @@ struct BackupPlanCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.call(BackupAPI.removeBackupPlan, name)
                 try console.confirm(done, "The backup plan \(name) was removed. Its backups stay until you delete them.")
+            }
+        }
+    }
+}
+
+extension BackupPlanCommand {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a backup plan.", discussion: "  ovm backup plan show nightly")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The name from `ovm backup plan ls`.", completion: .planNames) var name: String
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let all = try await client.readAll(BackupAPI.listBackupPlans).elements
+                let found = try ListedObject(name, of: "backup plan", among: all) { $0.name }
+                try console.show(found) { BackupText.properties(of: found.document) }
             }
         }
     }

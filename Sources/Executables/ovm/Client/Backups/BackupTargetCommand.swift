@@ -14,7 +14,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
               ovm backup target create nas /mnt/backup
               ovm backup target ls
             """,
-        subcommands: [Add.self, List.self, Change.self, Check.self, Remove.self])
+        subcommands: [Add.self, List.self, Show.self, Change.self, Check.self, Remove.self])
 
     /// The way to a target. No secret is an argument, because other users could see it there.
     struct AccessOptions: ParsableArguments {
@@ -184,7 +184,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
                   ovm backup target set nas --address /mnt/nas2/backup
                 """)
 
-        @Argument(help: "The target.") var name: String
+        @Argument(help: "The target.", completion: .targetNames) var name: String
         @Option(help: "The new address of the same backups.") var address: String?
         @OptionGroup var access: AccessOptions
         @OptionGroup var options: ClientOptions
@@ -212,7 +212,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
                   ovm backup target check nas --read-all
                 """)
 
-        @Argument(help: "The target.") var name: String
+        @Argument(help: "The target.", completion: .targetNames) var name: String
         @Flag(help: "Read all data.") var readAll = false
         @Flag(help: "Give up the missing and the damaged backups, and delete the rest of their data.") var acceptLoss = false
         @OptionGroup var options: ClientOptions
@@ -238,7 +238,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
                   ovm backup target delete nas
                 """)
 
-        @Argument(help: "The target.") var name: String
+        @Argument(help: "The target.", completion: .targetNames) var name: String
         @Flag(help: "Do not ask for confirmation.") var yes = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -252,6 +252,25 @@ struct BackupTargetCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.call(BackupAPI.removeBackupTarget, name)
                 try console.confirm(done, "The backup target \(name) was removed. Its backups stay where they are.")
+            }
+        }
+    }
+}
+
+extension BackupTargetCommand {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a backup target, without its key and its credentials.",
+            discussion: "  ovm backup target show nas")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The name from `ovm backup target ls`.", completion: .targetNames) var name: String
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let all = try await client.readAll(BackupAPI.listBackupTargets).elements
+                let found = try ListedObject(name, of: "backup target", among: all) { $0.name }
+                try console.show(found) { BackupText.properties(of: found.document) }
             }
         }
     }

@@ -18,9 +18,9 @@ struct ConfiguredArguments: ParsableArguments {
     @Option(help: "What to do if the guest crashes. `auto` restarts it only if it is protected.")
     var onCrash: CrashAction?
     @Option(
-        help: ArgumentHelp("The limit up to which you can later raise --memory without a restart.", valueName: "size"),
-        transform: MemoryArgument.init(text:))
-    var maxmem: MemoryArgument?
+        help: ArgumentHelp("The limit up to which you can later raise --memory without a restart, such as 16G or +4G.", valueName: "size"),
+        transform: SizeChange.init(text:))
+    var maxmem: SizeChange?
     @Option(help: ArgumentHelp("The limit up to which you can later raise --vcpus without a restart.", valueName: "count"))
     var maxvcpus: Int?
     @Option(help: "Turn the VNC display on or off (see `ovm vm vnc`).")

@@ -8,8 +8,11 @@ struct MachineSelectionArguments: ParsableArguments {
     var names: [String] = []
     @Option(name: .customLong("tag"), help: ArgumentHelp("Only virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
     var tags: [String] = []
-    @Flag(help: "All virtual machines of the pool.")
+    @Flag(help: "All virtual machines of the pool. On a terminal, the command asks first.")
     var all = false
+
+    @Flag(help: "Do not ask for confirmation.")
+    var yes = false
 
     func validate() throws {
         guard !names.isEmpty || !tags.isEmpty || all else {
@@ -19,13 +22,33 @@ struct MachineSelectionArguments: ParsableArguments {
     }
 
     var selector: MachineSelector { MachineSelector(names: names, tags: tags, isAll: all) }
+
+    /// Returns the names of the selected virtual machines, after the confirmation that they need.
+    func confirmed(_ client: PoolClient, _ deed: BulkConfirmation) async throws -> [String] {
+        let found = try await selector.some(client)
+        if !yes { try deed.check(found, isAll: all) }
+        return found
+    }
 }
 
 extension MachineSelector {
+    /// Returns `only`. The errors of the command then have this name in the report for programs.
+    func single() -> String? {
+        if let only { ReportCollector.add(.object(only)) }
+        return only
+    }
+
     /// Returns the names of the selected virtual machines.
     ///
-    /// - Throws: `ExitCode(1)` if there are none, with the cause on standard error.
+    /// - Throws: an error if there are none, or if one of the names or patterns finds nothing.
     func some(_ client: PoolClient) async throws -> [String] {
+        for name in names {
+            if !NamePattern(name).isWild {
+                _ = try await client.machine(name)
+            } else if names.count > 1, try await client.machines(name: name, tag: nil).elements.isEmpty {
+                throw ClientError.badRequest(cause: "No virtual machine matches '\(name)'. List the machines with `ovm vm ls`.")
+            }
+        }
         let found = try await resolve(client)
         guard found.isEmpty else { return found }
         Console.complain("No virtual machine matches. List the machines with `ovm vm ls`, and their tags with `ovm vm tag ls NAME`.")
@@ -33,21 +56,33 @@ extension MachineSelector {
     }
 }
 
-/// The confirmation that a command needs before it harms several virtual machines.
+/// The confirmation that a command needs before it changes all objects, or harms several.
 struct BulkConfirmation {
-    /// The words before and after the number, as in `This would stop 3 virtual machines by force`.
+    /// The words around the number, as in `This would stop 3 virtual machines by force`.
     let verb: String
+    var noun = "virtual machine"
     var mode = ""
-    /// Whether the operator gave --yes.
-    let isGiven: Bool
+    /// The number of objects from which a script needs --yes too.
+    var requiredFrom = Int.max
 
+    /// Asks on the terminal. The caller skips this after --yes.
+    ///
     /// - Throws: `ExitCode(1)` without the confirmation. The names are then on standard error.
-    func check(_ names: [String]) throws {
-        guard !isGiven else { return }
+    func check(_ names: [String], isAll: Bool) throws {
+        guard names.count >= requiredFrom || (isAll && Console.canAsk) else { return }
         let shown = names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
-        let deed = "This would \(verb) \(QuantityText.count(names.count, "virtual machine"))\(mode): \(shown)."
-        Console.complain(TextTable.printable("\(deed) Confirm with --yes."))
+        let deed = TextTable.printable("This would \(verb) \(QuantityText.count(names.count, noun))\(mode): \(shown).")
+        guard Console.answer(to: "\(deed) To continue, type yes: ") != "yes" else { return }
+        Console.complain(Console.canAsk ? "Nothing was changed, because you have not confirmed." : "\(deed) Confirm with --yes.")
         throw ExitCode(1)
+    }
+}
+
+extension Console {
+    /// Prints the result for one virtual machine. A report gets the machine in place of `document`, as it does for several machines.
+    func confirm(_ document: some NamedDocument, _ sentence: String, machine: () async throws -> MachineDocument) async throws {
+        guard ReportCollector.takesResults else { return try confirm(document, sentence) }
+        try ReportCollector.add(result: try await machine())
     }
 }
 
@@ -62,6 +97,12 @@ extension MachineBulk {
         _ names: [String], _ console: Console, isAwaited: Bool = false, line: ((MachineDocument) -> String)? = nil,
         _ operation: @escaping @Sendable (String) async throws(ClientError) -> MachineDocument
     ) async throws {
+        let reporting: @Sendable (String) async throws(ClientError) -> MachineDocument = { name throws(ClientError) in
+            do throws(ClientError) { return try await operation(name) } catch {
+                ReportCollector.add(.fault(CommandFault(error, object: name)))
+                throw error
+            }
+        }
         var ended = 0
         var statuses: [Int32] = []
         let machines = try await Interruption.explained(by: isAwaited ? TaskText.farewellToMany : nil) {
@@ -71,20 +112,22 @@ extension MachineBulk {
                     ended += 1
                     if case .failed(let name, let cause, let status) = end {
                         statuses.append(status)
-                        Console.complain("\(name): \(cause)")
+                        Console.remark("\(name): \(cause)")
                     }
                     if Console.isErrorTerminal { Console.note("\r\u{1B}[K\(ended) of \(names.count)\r") }
-                }, operation)
+                }, reporting)
         }
         if Console.isErrorTerminal { Console.note("\r\u{1B}[K") }
         let document = Page(machines)
-        if let line {
+        if ReportCollector.takesResults {
+            for machine in machines { try ReportCollector.add(result: machine) }
+        } else if let line {
             try console.show(document) { document.elements.map(line).joined() }
         } else if !machines.isEmpty || !console.answers.isForPeople {
             try console.show(document) { MachineText.table(of: document.elements) }
         }
         guard !statuses.isEmpty else { return }
-        Console.complain(summary(failures: statuses.count, unknown: statuses.count { $0 == 4 }, of: names.count))
+        Console.remark(summary(failures: statuses.count, unknown: statuses.count { $0 == 4 }, of: names.count))
         // 3 means that nothing was changed at all.
         let isUntouched = statuses.count == names.count && Set(statuses) == [3]
         throw ExitCode(statuses.contains(4) ? 4 : isUntouched ? 3 : 1)
@@ -96,7 +139,8 @@ extension PoolClient {
     ///
     /// - Throws: the error of the task; `.outcomeUnknown` if no server answers any more.
     func machine(_ name: String, after task: TaskDocument, isAwaited: Bool) async throws(ClientError) -> MachineDocument {
-        try await machine(name, afterTask: task.id, isAwaited: isAwaited)
+        ReportCollector.add(.task(task))
+        return try await machine(name, afterTask: task.id, isAwaited: isAwaited)
     }
 
     func machine(_ name: String, afterTask task: UInt64, isAwaited: Bool) async throws(ClientError) -> MachineDocument {

@@ -53,8 +53,10 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @OptionGroup var selection: MachineSelectionArguments
-    @Option(help: ArgumentHelp("The memory size, such as 512M or 64G.", valueName: "size"), transform: MemoryArgument.init(text:))
-    var memory: MemoryArgument?
+    @Option(
+        help: ArgumentHelp("The memory size, such as 64G, or +2G for that much more.", valueName: "size"), transform: SizeChange.init(text:)
+    )
+    var memory: SizeChange?
     @Flag(help: "Allow removing more than half of the memory of a running virtual machine.")
     var force = false
     @Option(help: ArgumentHelp("The number of virtual CPUs.", valueName: "count"))
@@ -99,9 +101,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     func run() async throws {
         guard owner == nil && group == nil else { return try await assign() }
         var request = ChangeMachineRequest(
-            memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, preferredServers: preferred.names, addRules: addRule.names,
+            memoryMiB: memory?.amount, virtualCPUs: vcpus, preferredServers: preferred.names, addRules: addRule.names,
             removeRules: removeRule.names, force: force ? true : nil, autostart: start.isOn, startOrder: start.startOrder,
-            startDelaySeconds: start.delaySeconds, maximumMemoryMiB: configured.maxmem?.mebibytes,
+            startDelaySeconds: start.delaySeconds, maximumMemoryMiB: configured.maxmem?.amount,
             maximumVirtualCPUs: configured.maxvcpus, bootOrder: configured.boot, onCrash: configured.onCrash?.rawValue,
             display: configured.vnc.map { $0 == .on }, description: configured.description)
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
@@ -109,16 +111,16 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
         let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.only else {
-                let names = try await selection.selector.some(client)
+            guard let name = selection.selector.single() else {
+                let names = try await selection.confirmed(client, BulkConfirmation(verb: "change"))
                 let line = { (machine: MachineDocument) in MachineText.changes(by: change, of: machine) }
                 return try await MachineBulk.show(names, console, isAwaited: isAwaited, line: line) { name throws(ClientError) in
-                    let changed = try await client.changeMachine(name, change)
+                    let changed = try await client.changeMachine(name, sized(change, for: name, client))
                     guard let task = changed.task else { return changed.machine }
                     return try await client.machine(name, afterTask: task, isAwaited: isAwaited)
                 }
             }
-            let changed = try await client.changeMachine(name, change)
+            let changed = try await client.changeMachine(name, sized(change, for: name, client))
             var machine = changed.machine
             if let task = changed.task, isAwaited {
                 let ended = try await client.finish(task)
@@ -130,11 +132,24 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 }
 
 extension VirtualMachineSetCommand {
+    /// Turns relative sizes into those of one virtual machine. A change for the next start adds to the one that is saved.
+    private func sized(_ change: ChangeMachineRequest, for name: String, _ client: PoolClient) async throws(ClientError)
+        -> ChangeMachineRequest
+    {
+        guard memory?.isRelative == true || configured.maxmem?.isRelative == true else { return change }
+        let machine = try await client.machine(name)
+        let saved = atNextStart && !discardNextStart ? machine.nextStart : nil
+        var request = change
+        request.memoryMiB = memory?.applied(to: saved?.memoryMiB ?? machine.requirements.memoryMiB)
+        request.maximumMemoryMiB = configured.maxmem?.applied(to: saved?.maximumMemoryMiB ?? machine.requirements.maximumMemoryMiB)
+        return request
+    }
+
     private func assign() async throws {
         let request = AssignMachineRequest(owner: owner, group: group)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.only else {
-                let names = try await selection.selector.some(client)
+            guard let name = selection.selector.single() else {
+                let names = try await selection.confirmed(client, BulkConfirmation(verb: "change"))
                 return try await MachineBulk.show(names, console, line: MachineText.belonging) { name throws(ClientError) in
                     try await client.assignMachine(name, request)
                 }

@@ -108,7 +108,7 @@ struct VirtualMachineDisplayCommand: AsyncParsableCommand {
             // An unknown name is reported now, not when the first viewer connects.
             let machine = try await client.machine(name)
             // This is no refusal, because the port may wait for the start.
-            if let warning = MachineText.warning(beforeDisplayOf: machine) { Console.complain(warning) }
+            if let warning = MachineText.warning(beforeDisplayOf: machine) { Console.remark(warning) }
             let password = showPassword ? machine.configuration.flatMap { DisplayPassword.find(in: $0) } : nil
             let forwarder = DisplayForwarder(client, machine: name, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
             try await withThrowingTaskGroup(of: Void.self) { group in

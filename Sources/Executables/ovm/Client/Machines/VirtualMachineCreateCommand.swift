@@ -64,7 +64,9 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var group: String?
     @Option(help: ArgumentHelp("A tag of the virtual machine. Repeatable.", valueName: "key[=value]"))
     var tag: [String] = []
-    @Option(help: ArgumentHelp("The backup plan. Only administrators may choose one that does not select the machine.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp("The backup plan. Only administrators may choose one that does not select the machine.", valueName: "name"),
+        completion: .planNames)
     var plan: String?
 
     func validate() throws {

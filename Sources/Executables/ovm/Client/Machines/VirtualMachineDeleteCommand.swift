@@ -11,7 +11,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             too. A disk is always kept if it was only attached, or if another virtual machine or a template uses it. \
             A virtual machine with snapshots needs --disks, which deletes its snapshots too.
 
-            You must add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
+            You must confirm or add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
 
               ovm vm delete web01
               ovm vm delete web01 --disks
@@ -23,28 +23,29 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
     @Flag(name: .customLong("disks"), help: "Also delete the disks that were made with the virtual machine.")
     var withDisks = false
-    @Flag(help: "Confirm the deletion of several virtual machines.")
-    var yes = false
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.only else { return try await deleteMany(client, console) }
+            guard let name = selection.selector.single() else { return try await deleteMany(client, console) }
+            let machine = ReportCollector.takesResults ? try await client.machine(name) : nil
+            func confirm(_ done: DoneDocument, _ sentence: String) throws {
+                if let machine { try console.confirm(machine, sentence) } else { try console.confirm(done, sentence) }
+            }
             guard !withDisks else {
                 let (done, fates) = try await client.deleteMachineWithDisks(name)
                 let sentence = PoolClient.sentence(ofDeleted: name, disks: fates) + (try await client.settle(done))
-                return try console.confirm(done, TextTable.printable(sentence))
+                return try confirm(done, TextTable.printable(sentence))
             }
             let disks = try await client.ownDisks(of: name)
             let done = try await client.deleteMachine(name)
             let rest = disks.isEmpty ? "" : " Its disks still exist. To delete them, run `ovm disk delete \(disks.joined(separator: " "))`."
-            try console.confirm(done, "\(name) was deleted.\(rest)")
+            try confirm(done, "\(name) was deleted.\(rest)")
         }
     }
 
     private func deleteMany(_ client: PoolClient, _ console: Console) async throws {
-        let names = try await selection.selector.some(client)
-        let mode = withDisks ? " with their disks" : ""
-        try BulkConfirmation(verb: "delete", mode: mode, isGiven: yes).check(names)
+        let deed = BulkConfirmation(verb: "delete", mode: withDisks ? " with their disks" : "", requiredFrom: 1)
+        let names = try await selection.confirmed(client, deed)
         let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) was deleted.") + "\n" }
         try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
             // The virtual machine is read first, because after the deletion there is nothing left to print.

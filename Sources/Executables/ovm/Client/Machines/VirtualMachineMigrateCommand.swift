@@ -7,8 +7,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate", abstract: "Migrate running virtual machines to other servers.",
         discussion: """
-              ovm vm migrate web01 --dry-run    # only check, change nothing
+              ovm vm migrate web01 --dry-run  # only check, change nothing
               ovm vm migrate web01            # to the best server
+              ovm vm migrate web01 bravo      # the same as --to bravo
               ovm vm migrate web01 --to bravo --bandwidth 100
               ovm vm migrate web01 --to bravo --repository bravo-ssd
               ovm vm migrate $(ovm vm ls --server alpha --status Running -o name)
@@ -43,18 +44,47 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if dryRun { return try await showCheck() }
-        try await MachineOperationRun(options.client, reason, wait, selection, word: "migrating").run { client, name throws(ClientError) in
-            try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
+        try await ClientSession.run(options.client, reason: reason.reason) { client, console in
+            let order = try await order(client)
+            let to = order.server
+            let run = MachineOperationRun(options.client, reason, wait, order.machines, verb: "migrate", word: "migrating")
+            try await run.run(client, console) { client, name throws(ClientError) in
+                try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
+            }
+        }
+
+    }
+
+    /// Takes the last name as the target if it names a server and no machine, as `xl migrate` does.
+    private func order(_ client: PoolClient) async throws -> (machines: MachineSelectionArguments, server: String?) {
+        guard to == nil, selection.names.count > 1 || !selection.tags.isEmpty, let last = selection.names.last,
+            try await isServer(last, client)
+        else { return (selection, to) }
+        guard try await client.machines(name: last, tag: nil).elements.isEmpty else {
+            throw ClientError.badRequest(
+                cause: "\(last) is the name of a server and of a virtual machine. Name the target server with --to.")
+        }
+        var machines = selection
+        machines.names.removeLast()
+        return (machines, last)
+    }
+
+    private func isServer(_ name: String, _ client: PoolClient) async throws -> Bool {
+        do throws(ClientError) { return try await client.servers().names.contains(name) } catch {
+            // An account that may not list the servers can still migrate several machines.
+            guard case .problem(let problem) = error, problem.status == 403 else { throw error }
+            return false
         }
     }
 
     private func showCheck() async throws {
         try await ClientSession.read(options) { client, console in
-            let names = try await selection.selector.some(client)
+            let order = try await order(client)
+            let names = try await order.machines.selector.some(client)
             guard let name = names.first, names.count == 1 else {
                 throw ValidationError("--dry-run needs exactly one virtual machine, but \(names.count) are selected.")
             }
-            let found = try await client.checkMigration(of: name, to: to, repository: repository)
+            let found = try await client.checkMigration(of: name, to: order.server, repository: repository)
             try console.show(found) { ExplanationText.text(of: found) }
             if found.chosen == nil || found.blockedReason != nil { throw ExitCode(1) }
         }

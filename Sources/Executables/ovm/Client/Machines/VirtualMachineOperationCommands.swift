@@ -15,8 +15,6 @@ struct EndOptions: ParsableArguments {
             "Cut the power if the guest has not shut down within this time, such as 2m (default: wait without a limit).",
             valueName: "time"))
     var timeout: TimeArgument?
-    @Flag(help: "Confirm --force for several virtual machines.")
-    var yes = false
 
     func validate() throws {
         if let timeout, !(1...86_400).contains(timeout.seconds) { throw ValidationError("--timeout must be from 1s to 1d.") }
@@ -24,10 +22,6 @@ struct EndOptions: ParsableArguments {
 
     var timeoutSeconds: Int? { timeout.map { Int($0.seconds) } }
 
-    /// Returns the confirmation that the command needs for several virtual machines; nil without --force.
-    func confirmation(_ verb: String) -> BulkConfirmation? {
-        force ? BulkConfirmation(verb: verb, mode: " by force", isGiven: yes) : nil
-    }
 }
 
 /// `ovm vm stop`
@@ -41,7 +35,7 @@ struct VirtualMachineStopCommand: AsyncParsableCommand {
               ovm vm stop web01 --force
               ovm vm stop --all --force --yes
 
-            To use --force for several virtual machines, add --yes.
+            To use --force for several virtual machines, confirm on the terminal or add --yes.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -53,7 +47,7 @@ struct VirtualMachineStopCommand: AsyncParsableCommand {
     func run() async throws {
         let (force, timeout) = (end.force, end.timeoutSeconds)
         let run = MachineOperationRun(
-            options, reason, wait, selection, word: "stopping", towards: .poweredOff, confirmation: end.confirmation("stop"))
+            options, reason, wait, selection, verb: "stop", word: "stopping", towards: .poweredOff, isForced: force)
         try await run.run { client, name throws(ClientError) in
             try await client.stopMachine(name, force: force, timeoutSeconds: timeout)
         }
@@ -70,7 +64,7 @@ struct VirtualMachineRebootCommand: AsyncParsableCommand {
               ovm vm reboot --tag patched --timeout 5m
               ovm vm reboot web01 --force    # cut the power, then start web01 again
 
-            To use --force for several virtual machines, add --yes.
+            To use --force for several virtual machines, confirm on the terminal or add --yes.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -81,7 +75,7 @@ struct VirtualMachineRebootCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (force, timeout) = (end.force, end.timeoutSeconds)
-        let run = MachineOperationRun(options, reason, wait, selection, word: "rebooting", confirmation: end.confirmation("reboot"))
+        let run = MachineOperationRun(options, reason, wait, selection, verb: "reboot", word: "rebooting", isForced: force)
         try await run.run { client, name throws(ClientError) in
             try await client.rebootMachine(name, force: force, timeoutSeconds: timeout)
         }
@@ -105,7 +99,7 @@ struct VirtualMachinePauseCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "pausing", towards: .paused).run {
+        try await MachineOperationRun(options, reason, wait, selection, verb: "pause", word: "pausing", towards: .paused).run {
             client, name throws(ClientError) in
             try await client.pauseMachine(name)
         }
@@ -127,7 +121,7 @@ struct VirtualMachineUnpauseCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "unpausing", towards: .running).run {
+        try await MachineOperationRun(options, reason, wait, selection, verb: "unpause", word: "unpausing", towards: .running).run {
             client, name throws(ClientError) in
             try await client.unpauseMachine(name)
         }
@@ -143,14 +137,14 @@ struct MachineOperationRun {
     /// The verb for the task's message, such as `stopping`.
     private let word: String
     private let goal: MachineStatus?
-    private let confirmation: BulkConfirmation?
+    private let confirmation: BulkConfirmation
 
     /// - Parameters:
     ///   - goal: the status that makes the operation unnecessary. Of several virtual machines, those with this status count as done.
-    ///   - confirmation: the confirmation that the command needs for several virtual machines; nil for none.
+    ///   - isForced: whether the operation cuts the power. Several virtual machines then need a confirmation.
     init(
-        _ options: ClientOptions, _ reason: ReasonOption, _ wait: WaitOption, _ selection: MachineSelectionArguments, word: String,
-        towards goal: MachineStatus? = nil, confirmation: BulkConfirmation? = nil
+        _ options: ClientOptions, _ reason: ReasonOption, _ wait: WaitOption, _ selection: MachineSelectionArguments, verb: String,
+        word: String, towards goal: MachineStatus? = nil, isForced: Bool = false
     ) {
         self.options = options
         self.reason = reason
@@ -158,27 +152,38 @@ struct MachineOperationRun {
         self.selection = selection
         self.word = word
         self.goal = goal
-        self.confirmation = confirmation
+        confirmation = isForced ? BulkConfirmation(verb: verb, mode: " by force", requiredFrom: 2) : BulkConfirmation(verb: verb)
     }
 
     func run(_ begin: @escaping @Sendable (PoolClient, String) async throws(ClientError) -> TaskDocument) async throws {
-        let (isAwaited, goal) = (!wait.noWait, goal)
         try await ClientSession.runWatchingProtection(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.only else {
-                let names = try await selection.selector.some(client)
-                if names.count > 1 { try confirmation?.check(names) }
-                return try await MachineBulk.show(names, console, isAwaited: isAwaited) { name throws(ClientError) in
-                    try await MachineBulk.run(name, towards: goal, client) { name throws(ClientError) in
-                        try await client.machine(name, after: try await begin(client, name), isAwaited: isAwaited)
-                    }
+            try await run(client, console, begin)
+        }
+    }
+
+    func run(
+        _ client: PoolClient, _ console: Console,
+        _ begin: @escaping @Sendable (PoolClient, String) async throws(ClientError) -> TaskDocument
+    ) async throws {
+        let isAwaited = !wait.noWait
+        let goal = goal
+        guard let name = selection.selector.single() else {
+            let names = try await selection.confirmed(client, confirmation)
+            return try await MachineBulk.show(names, console, isAwaited: isAwaited) { name throws(ClientError) in
+                try await MachineBulk.run(name, towards: goal, client) { name throws(ClientError) in
+                    try await client.machine(name, after: try await begin(client, name), isAwaited: isAwaited)
                 }
             }
-            let task = try await begin(client, name)
-            guard isAwaited else { return try console.confirm(task, "Task \(task.id) is \(word) \(name).") }
-            let ended = try await client.finish(task.id)
-            let machine = try await client.machine(name, after: ended, isAwaited: false)
-            try console.confirm(machine, MachineText.sentence(of: machine))
-            Console.warn(machine.nextStart?.obstacle.map { ["Its saved change cannot take effect now. \($0)"] })
         }
+        let task = try await begin(client, name)
+        guard isAwaited else {
+            return try await console.confirm(task, "Task \(task.id) is \(word) \(name).") {
+                try await client.machine(name, after: task, isAwaited: false)
+            }
+        }
+        let ended = try await client.finish(task.id)
+        let machine = try await client.machine(name, after: ended, isAwaited: false)
+        try console.confirm(machine, MachineText.sentence(of: machine))
+        Console.warn(machine.nextStart?.obstacle.map { ["Its saved change cannot take effect now. \($0)"] })
     }
 }

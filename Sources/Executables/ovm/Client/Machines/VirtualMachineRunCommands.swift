@@ -30,8 +30,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
     func run() async throws {
         let isAwaited = !wait.noWait
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            if let name = selection.selector.only { return try await start(name, client, console) }
-            let names = try await selection.selector.some(client)
+            if let name = selection.selector.single() { return try await start(name, client, console) }
+            let names = try await selection.confirmed(client, BulkConfirmation(verb: "start"))
             try await MachineBulk.show(names, console, isAwaited: isAwaited) { name throws(ClientError) in
                 try await MachineBulk.run(name, towards: .running, client) { name throws(ClientError) in
                     try await client.machine(name, after: try await client.startMachine(name), isAwaited: isAwaited)
@@ -43,7 +43,11 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
     private func start(_ name: String, _ client: PoolClient, _ console: Console) async throws {
         let explanation = try await Self.explain(name, client)
         let task = try await client.startMachine(name)
-        guard !wait.noWait else { return try console.confirm(task, "Task \(task.id) is starting \(name).") }
+        guard !wait.noWait else {
+            return try await console.confirm(task, "Task \(task.id) is starting \(name).") {
+                try await client.machine(name, after: task, isAwaited: false)
+            }
+        }
         let ended = try await client.finish(task.id)
         let machine = try await client.machine(name, after: ended, isAwaited: false)
         try console.show(machine) {
@@ -84,8 +88,9 @@ struct VirtualMachineResetStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.only else {
-                return try await MachineBulk.show(try await selection.selector.some(client), console) { name throws(ClientError) in
+            guard let name = selection.selector.single() else {
+                let names = try await selection.confirmed(client, BulkConfirmation(verb: "reset the status of"))
+                return try await MachineBulk.show(names, console) { name throws(ClientError) in
                     try await client.resetMachineStatus(name)
                 }
             }

@@ -1,6 +1,9 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
+import PoolModel
+
+extension MachineListOrder: ExpressibleByArgument {}
 
 /// `ovm vm ls`
 struct VirtualMachineListCommand: AsyncParsableCommand {
@@ -23,20 +26,26 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     var pattern: String?
     @Option(help: ArgumentHelp("Only virtual machines with this tag.", valueName: "key[=value]"))
     var tag: String?
-    @Option(help: ArgumentHelp("Only virtual machines with this status, such as Running.", valueName: "status"))
+    @Option(
+        help: ArgumentHelp("Only virtual machines with this status, such as running or PoweredOff.", valueName: "status"),
+        completion: .list(MachineStatus.allCases.map(\.rawValue)))
     var status: String?
     @Option(help: ArgumentHelp("Only virtual machines on this server.", valueName: "server"), completion: .serverNames)
     var server: String?
     @Option(help: ArgumentHelp("Only virtual machines with this IP address or MAC address.", valueName: "address"))
     var address: String?
+    @Option(help: "The order of the list. The largest memory or the most virtual CPUs come first.")
+    var sort: MachineListOrder?
 
     func run() async throws {
         let pattern = pattern
         let tag = tag
-        let status = status
+        let letters = self.status?.lowercased().filter { !" -_".contains($0) }
+        let status = MachineStatus.allCases.first { $0.rawValue.lowercased() == letters }?.rawValue ?? self.status
         let server = server
         try await ClientSession.look(options, watch) { client, console in
-            let list = try await client.machines(name: pattern, tag: tag, status: status, server: server, address: address)
+            var list = try await client.machines(name: pattern, tag: tag, status: status, server: server, address: address)
+            if let sort { list.elements.sort(by: sort.isBefore) }
             try console.show(list) { MachineText.table(of: list.elements) }
         }
     }

@@ -24,7 +24,8 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "suspending").run { client, name throws(ClientError) in
+        try await MachineOperationRun(options, reason, wait, selection, verb: "suspend", word: "suspending").run {
+            client, name throws(ClientError) in
             try await client.suspendMachine(name)
         }
     }
@@ -48,7 +49,7 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "resuming", towards: .running).run {
+        try await MachineOperationRun(options, reason, wait, selection, verb: "resume", word: "resuming", towards: .running).run {
             client, name throws(ClientError) in
             try await client.resumeMachine(name)
         }

@@ -52,7 +52,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         func run() async throws {
             guard let (key, value) = pair else { return }
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                guard let name = target.selector.only else {
+                guard let name = target.selector.single() else {
                     let names = try await target.selector.some(client)
                     let line = { (machine: MachineDocument) in
                         TextTable.printable("\(machine.name) now has the tag \"\(key)=\(value)\".") + "\n"
@@ -63,7 +63,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                     }
                 }
                 let tag = try await client.putTag(key, value, on: name)
-                try console.confirm(tag, "\(name) now has the tag \"\(tag.key)=\(tag.value)\".")
+                try await console.confirm(tag, "\(name) now has the tag \"\(tag.key)=\(tag.value)\".") { try await client.machine(name) }
             }
         }
     }
@@ -105,7 +105,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         func run() async throws {
             let key = key
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                guard let name = target.selector.only else {
+                guard let name = target.selector.single() else {
                     let names = try await target.selector.some(client)
                     let line = { (machine: MachineDocument) in "\(machine.name) no longer has the tag \"\(key)\".\n" }
                     return try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
@@ -114,7 +114,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                     }
                 }
                 try await client.deleteTag(key, of: name)
-                try console.confirm(DoneDocument(), "\(name) no longer has the tag \"\(key)\".")
+                try await console.confirm(DoneDocument(), "\(name) no longer has the tag \"\(key)\".") { try await client.machine(name) }
             }
         }
     }

@@ -175,7 +175,7 @@ struct AccountKeyCommand: AsyncParsableCommand {
               ovm account ssh-key create ~/.ssh/id_ed25519.pub
               ovm account ssh-key ls
             """,
-        subcommands: [List.self, Add.self, Remove.self])
+        subcommands: [List.self, Show.self, Add.self, Remove.self])
 
     struct Owner: ParsableArguments {
         @Option(help: ArgumentHelp("The account (default: your own account).", valueName: "name"), completion: .accountNames)
@@ -227,7 +227,7 @@ struct AccountKeyCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var owner: Owner
-        @Argument(help: "The key's number from `ovm account ssh-key ls`.") var number: Int
+        @Argument(help: "The key's number from `ovm account ssh-key ls`.", completion: .keyNumbers) var number: Int
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
@@ -247,5 +247,30 @@ struct AccountKeyCommand: AsyncParsableCommand {
     private static func send(_ request: ChangeKeysRequest, for name: String, _ client: PoolClient, _ console: Console) async throws {
         let keys = try await client.call(NetworkAPI.changeAccountKeys, name, body: request)
         try console.confirm(keys, "Account \(name) has \(QuantityText.count(keys.keys.count, "SSH key")) now.")
+    }
+}
+
+extension AccountKeyCommand {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a public SSH key of an account.", discussion: "  ovm account ssh-key show 2")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The number from `ovm account ssh-key ls`.", completion: .keyNumbers) var number: String
+        @OptionGroup var owner: Owner
+
+        private struct Key: Encodable {
+            let number: Int
+            let key: String
+        }
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let keys = try await client.call(NetworkAPI.showAccountKeys, owner.name(client)).keys
+                let all = keys.enumerated().map { Key(number: $0.offset + 1, key: $0.element) }
+                let found = try ListedObject(number, of: "account ssh-key", among: all) { String($0.number) }
+                try console.show(found) { TextTable.printable(found.document.key) + "\n" }
+            }
+        }
     }
 }

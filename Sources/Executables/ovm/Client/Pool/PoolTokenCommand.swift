@@ -6,7 +6,7 @@ import ArgumentParser
 struct PoolTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token", abstract: "Manage the tokens that new servers need to join the pool.",
-        subcommands: [Create.self, List.self, Remove.self])
+        subcommands: [Create.self, List.self, Show.self, Remove.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -76,6 +76,24 @@ struct PoolTokenCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.revokeToken(id)
                 try console.confirm(DoneDocument(), "Token \(id) was revoked.")
+            }
+        }
+    }
+}
+
+extension PoolTokenCommand {
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a join token, without its secret.", discussion: "  ovm pool token show 7")
+
+        @OptionGroup var options: ReadingOptions
+        @Argument(help: "The number from `ovm pool token ls`.", completion: .tokenNumbers) var number: String
+
+        func run() async throws {
+            try await ClientSession.read(options) { client, console in
+                let all = try await client.tokens().elements
+                let found = try ListedObject(number, of: "pool token", among: all) { String($0.id) }
+                try console.show(found) { PoolText.table(of: [found.document]).properties }
             }
         }
     }

@@ -75,7 +75,7 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
-    @Argument(help: "The backup's identifier from `ovm backup ls`.") var id: String
+    @Argument(help: "The backup's identifier from `ovm backup ls`.", completion: .backupIDs) var id: String
     @Option(name: .customLong("as"), help: ArgumentHelp("Restore a copy with this name.", valueName: "name"))
     var name: String?
     @Flag(help: "Replace the disks and the vm.cfg of the machine itself.")
@@ -124,7 +124,7 @@ struct BackupAttachCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
-    @Argument(help: "The backup's identifier from `ovm backup ls`.") var id: String
+    @Argument(help: "The backup's identifier from `ovm backup ls`.", completion: .backupIDs) var id: String
     @Argument(help: "The virtual machine that gets the disk.", completion: .machineNames) var machine: String
     @Option(help: ArgumentHelp("The device that the disk had in the backup (default: the first disk).", valueName: "device"))
     var disk: String?
@@ -156,7 +156,7 @@ struct BackupTestCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var machine: String
-    @Option(help: ArgumentHelp("The backup to test (default: the newest one).", valueName: "id"))
+    @Option(help: ArgumentHelp("The backup to test (default: the newest one).", valueName: "id"), completion: .backupIDs)
     var backup: String?
     @Option(help: ArgumentHelp("The text that shows a good start (default: that of the plan, or \"login:\").", valueName: "text"))
     var consoleText: String?
@@ -223,9 +223,12 @@ struct PoolRestoreCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
-    @Option(name: .customLong("from"), help: ArgumentHelp("The name of the backup target in this pool.", valueName: "target"))
+    @Option(
+        name: .customLong("from"), help: ArgumentHelp("The name of the backup target in this pool.", valueName: "target"),
+        completion: .targetNames)
     var target: String
-    @Option(help: ArgumentHelp("The backup that describes the lost pool (default: the newest one).", valueName: "id"))
+    @Option(
+        help: ArgumentHelp("The backup that describes the lost pool (default: the newest one).", valueName: "id"), completion: .backupIDs)
     var backup: String?
     @Option(help: ArgumentHelp("Use only the backups up to this time: 3d (three days ago), or 2011-06-30T08:05:09Z.", valueName: "time"))
     var asOf: MomentArgument?

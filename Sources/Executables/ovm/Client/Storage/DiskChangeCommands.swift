@@ -87,7 +87,7 @@ struct DiskRestoreCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
-    @Argument(help: "The name of the deleted disk, or its entry in the bin.") var disk: String
+    @Argument(help: "The name of the deleted disk, or its entry in the bin.", completion: .deletedDiskNames) var disk: String
     @Option(help: "Another name for the restored disk.") var name: String?
     @Option(help: ArgumentHelp("Look only in this repository.", valueName: "name"), completion: .repositoryNames) var repository: String?
     @Option(

@@ -39,7 +39,7 @@ struct DiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let request = CreateVolumeRequest(name: name, repository: place.repository, sizeMiB: size.mebibytes, group: place.group)
-            try await VolumeCreation(options: options, reason: reason, wait: wait, request: request).run()
+            try await VolumeCreation(options: options, reason: reason, wait: wait).run { _ in request }
         }
     }
 
@@ -64,15 +64,16 @@ struct DiskCommand: AsyncParsableCommand {
         @Argument(help: "The disk to copy.", completion: .diskNames) var original: String
         @Argument(help: "The name of the copy.") var name: String
         @Option(
-            help: ArgumentHelp("A larger size for the copy (default: the original's size).", valueName: "size"),
-            transform: MemoryArgument.init(text:))
-        var size: MemoryArgument?
+            help: ArgumentHelp("A larger size for the copy, such as 80G or +10G (default: the original's size).", valueName: "size"),
+            transform: SizeChange.init(text:))
+        var size: SizeChange?
         @OptionGroup var place: VolumePlaceArguments
 
         func run() async throws {
-            let request = CreateVolumeRequest(
-                name: name, repository: place.repository, sizeMiB: size?.mebibytes, copyOf: original, group: place.group)
-            try await VolumeCreation(options: options, reason: reason, wait: wait, request: request).run()
+            try await VolumeCreation(options: options, reason: reason, wait: wait).run { client in
+                let total = try await size?.mebibytes { try await client.volume(original).sizeMiB }
+                return CreateVolumeRequest(name: name, repository: place.repository, sizeMiB: total, copyOf: original, group: place.group)
+            }
         }
     }
 
@@ -89,14 +90,17 @@ struct DiskCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
         @Argument(help: "The disk's name.", completion: .diskNames) var name: String
-        @Option(help: ArgumentHelp("The new size, such as 80G.", valueName: "size"), transform: MemoryArgument.init(text:))
-        var size: MemoryArgument
+        @Option(
+            help: ArgumentHelp("The new size, such as 80G, or +10G for that much more.", valueName: "size"),
+            transform: SizeChange.init(text:))
+        var size: SizeChange
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let begun = try await client.changeVolume(name, ChangeVolumeRequest(sizeMiB: size.mebibytes))
+                let total = try await size.mebibytes { try await client.volume(name).sizeMiB }
+                let begun = try await client.changeVolume(name, ChangeVolumeRequest(sizeMiB: total))
                 let disk = try await client.settled(begun, isAwaited: !wait.noWait)
-                try console.confirm(disk, VolumeText.sentence(of: disk, enlargedTo: size.mebibytes))
+                try console.confirm(disk, VolumeText.sentence(of: disk, enlargedTo: total))
             }
         }
     }

@@ -17,7 +17,7 @@ struct SnapshotCommand: AsyncParsableCommand {
 
     struct Target: ParsableArguments {
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var machine: String
-        @Argument(help: "The snapshot's name.") var snapshot: String
+        @Argument(help: "The snapshot's name.", completion: .snapshotNames) var snapshot: String
     }
 
     struct Lifetime: ExpressibleByArgument, Sendable {
@@ -216,9 +216,10 @@ struct SnapshotCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var machine: String
-        @Argument(help: "The names of the snapshots.") var snapshots: [String] = []
-        @Flag(help: "Delete all snapshots of the virtual machine.")
+        @Argument(help: "The names of the snapshots.", completion: .snapshotNames) var snapshots: [String] = []
+        @Flag(help: "Delete all snapshots of the virtual machine. On a terminal, the command asks first.")
         var all = false
+        @Flag(help: "Do not ask for confirmation.") var yes = false
 
         func validate() throws {
             guard all == snapshots.isEmpty else { throw ValidationError("Name the snapshots to delete, or add --all, but not both.") }
@@ -230,7 +231,10 @@ struct SnapshotCommand: AsyncParsableCommand {
                 // A typing error is refused before anything is deleted.
                 for name in snapshots where !known.contains(name) { _ = try await client.call(SnapshotAPI.showSnapshot, machine, name) }
                 let names = known.filter { all || snapshots.contains($0) }
-                if names.isEmpty { try console.confirm(DoneDocument(), "\(machine) has no snapshots.") }
+                if names.isEmpty, console.answers.isForPeople { try console.confirm(DoneDocument(), "\(machine) has no snapshots.") }
+                if !yes, !names.isEmpty {
+                    try BulkConfirmation(verb: "delete", noun: "snapshot", mode: " of \(machine)").check(names, isAll: all)
+                }
                 for name in names {
                     let done = try await client.call(SnapshotAPI.deleteSnapshot, machine, name)
                     let note = try await client.settle(done, isAwaited: !wait.noWait)

@@ -21,8 +21,8 @@ struct TemplateSetCommand: AsyncParsableCommand {
     var name: String?
     @Option(help: ArgumentHelp("A description of the template; \"\" removes it.", valueName: "text"))
     var description: String?
-    @Option(help: ArgumentHelp("The memory size, such as 512M or 4G.", valueName: "size"), transform: MemoryArgument.init(text:))
-    var memory: MemoryArgument?
+    @Option(help: ArgumentHelp("The memory size, such as 4G or +1G.", valueName: "size"), transform: SizeChange.init(text:))
+    var memory: SizeChange?
     @Option(help: ArgumentHelp("The number of virtual CPUs.", valueName: "count"))
     var vcpus: Int?
     @OptionGroup var hardware: GuestHardwareOptions
@@ -37,7 +37,7 @@ struct TemplateSetCommand: AsyncParsableCommand {
         var request = ChangeTemplateRequest()
         request.name = name
         request.description = description
-        request.memoryMiB = memory?.mebibytes
+        request.memoryMiB = memory?.amount
         request.virtualCPUs = vcpus
         request.firmware = hardware.firmware
         request.os = hardware.os
@@ -54,6 +54,8 @@ struct TemplateSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
+            var request = request
+            request.memoryMiB = try await memory?.mebibytes { try await client.template(template).memoryMiB }
             let changed = try await client.changeTemplate(template, request)
             try console.confirm(changed, "Template \"\(changed.name)\" was changed.")
         }

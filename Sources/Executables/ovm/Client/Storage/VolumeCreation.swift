@@ -21,11 +21,10 @@ struct VolumeCreation {
     let options: ClientOptions
     let reason: ReasonOption
     let wait: WaitOption
-    let request: CreateVolumeRequest
 
-    func run() async throws {
+    func run(_ request: (PoolClient) async throws -> CreateVolumeRequest) async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let begun = try await client.beginVolume(request, acceptsComplete: false)
+            let begun = try await client.beginVolume(request(client), acceptsComplete: false)
             let disk = try await client.settled(begun, isAwaited: !wait.noWait)
             try console.confirm(disk, VolumeText.sentence(of: disk))
         }
@@ -41,8 +40,16 @@ struct VolumeRemoval {
     var areImages = false
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason, isStream: names.count > 1) { client, console in
-            for name in names {
+        try await ClientSession.run(options, reason: reason.reason) { client, console in
+            var distinct: [String] = []
+            for name in names where !distinct.contains(name) {
+                distinct.append(name)
+                guard names.count > 1 else { break }
+                _ =
+                    try await areImages
+                    ? client.aboutImage { client throws(ClientError) in try await client.volume(name) } : client.volume(name)
+            }
+            for name in distinct {
                 let done =
                     try await areImages
                     ? client.aboutImage { client throws(ClientError) in try await client.deleteVolume(name) } : client.deleteVolume(name)

@@ -74,6 +74,7 @@ struct TaskCommand: AsyncParsableCommand {
 
         /// Waits for the tasks one after the other. All have ended when the last wait is over.
         private func finishAll(_ client: PoolClient, _ console: Console) async throws {
+            for id in ids { _ = try await client.task(id) }
             var waiting = ids
             if waiting.isEmpty { waiting = try await client.tasks().elements.filter { !$0.hasEnded }.map(\.id) }
             let ended = try await Interruption.explained(by: TaskText.farewell(to: waiting)) {
@@ -81,8 +82,7 @@ struct TaskCommand: AsyncParsableCommand {
                 for id in waiting { ended.append(try await client.follow(id)) }
                 return ended
             }
-            let list = Page(ended)
-            try console.show(list) { TaskText.table(of: list.elements) }
+            if !ReportCollector.takesResults { try console.show(Page(ended)) { TaskText.table(of: ended) } }
             guard ended.allSatisfy({ $0.status == "done" }) else { throw ExitCode(1) }
         }
     }
