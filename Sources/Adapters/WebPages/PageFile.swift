@@ -22,6 +22,7 @@ package struct PageFile: Hashable, Sendable {
         case "css": "text/css; charset=utf-8"
         case "html": "text/html; charset=utf-8"
         case "svg": "image/svg+xml; charset=utf-8"
+        case "woff2": "font/woff2"
         default: nil
         }
     }

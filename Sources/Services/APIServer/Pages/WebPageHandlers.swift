@@ -68,7 +68,7 @@ struct WebPageHandlers: Handlers {
     /// The pages may load only their own files, and no other site may show them in a frame.
     private static let policy = """
         default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
-        frame-src 'self'; frame-ancestors 'self'; base-uri 'none'; form-action 'none'
+        font-src 'self'; frame-src 'self'; frame-ancestors 'self'; base-uri 'none'; form-action 'none'
         """
 
     private static let absence = """
