@@ -21,8 +21,9 @@ case $purpose in
   shells) packages=(zsh fish mandoc groff-base bsdutils) ;;
   # For `make test-all SUITES=backup-targets`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
   backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
-  # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian. cmark-gfm converts the manual.
-  pages) packages=(python3-pip cmark-gfm) ;;
+  # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
+  # cmark-gfm converts the manual, and Brotli compresses the font.
+  pages) packages=(python3-pip cmark-gfm python3-brotli) ;;
   # For `make test-all SUITES=nfs`. Debian also starts the servers: `systemctl disable --now nfs-ganesha rpcbind.socket rpcbind` ends that.
   nfs) packages=(nfs-ganesha nfs-ganesha-vfs rpcbind iproute2 util-linux) ;;
   # For `make test-all SUITES=ansible`.

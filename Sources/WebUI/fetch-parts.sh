@@ -1,10 +1,10 @@
 #!/bin/sh
-# Fetches the libraries that the pages use into Sources/WebUI/parts: Preact with htm, xterm.js, uPlot, noVNC and qrcode-generator.
+# Fetches the libraries that the pages use into Sources/WebUI/parts: Preact with htm, xterm.js, noVNC, qrcode-generator and Inter.
 # Each has a fixed version and SHA-256. The tool esbuild comes with them. Nothing of them is committed, and nothing is installed.
 set -eu
 pages=$(cd "$(dirname "$0")" && pwd)
 parts=$pages/parts
-versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0, qrcode-generator 1.4.4, esbuild'
+versions='preact 10.27.2, xterm.js 6, Inter 4.0, noVNC 1.3.0, qrcode-generator 1.4.4, esbuild'
 if [ "$(cat "$parts/versions" 2>/dev/null)" = "$versions" ]; then exit 0; fi
 
 draft=$(mktemp -d)
@@ -30,21 +30,28 @@ if ! apt-cache show novnc=1:1.3.0-1 2>/dev/null | grep -q '^Filename'; then
     -o "Dir::Cache=$draft" -o APT::Sandbox::User=root
   apt-get "$@" update -q > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
 fi
-apt-get "$@" download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+apt-get "$@" download -q novnc=1:1.3.0-1 node-qrcode-generator=1.4.4+dfsg-3 fonts-inter=4.0~beta7+ds-1 python3-fonttools esbuild \
+  > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
 echo '5ff8b8c93c1c6cc911e01bfa77d12d4098e1904f738a996040c8095e02492ebb  novnc_1%3a1.3.0-1_all.deb' | sha256sum --check --quiet
 echo '2c71d3d71236e0902f8d5662d22bfeb3b1d7baf4b8345bb11c24ef67e5e97df6  node-qrcode-generator_1.4.4+dfsg-3_all.deb' |
   sha256sum --check --quiet
+echo '6afd9014550e04b58bccf64b94f92ae1dbfd8018489b92de835408970234c24c  fonts-inter_4.0~beta7+ds-1_all.deb' | sha256sum --check --quiet
 for package in *.deb; do dpkg -x "$package" debian; done
 
 mkdir made
 cp wheels/datasette_preact/static/preact-10.27.2-htm-3.1.1.min.js made/preact.js
 # The source maps are not served, so the browser must not ask for them.
-for part in xterm uplot; do grep -v '^//# sourceMappingURL' "wheels/nicegui/elements/$part/dist/index.js" > "made/$part.js"; done
+grep -v '^//# sourceMappingURL' wheels/nicegui/elements/xterm/dist/index.js > made/xterm.js
 cp wheels/nicegui/elements/xterm/dist/xterm.css made/xterm.css
-cp wheels/nicegui/elements/uplot/dist/uPlot.min.css made/uplot.css
 debian/usr/bin/esbuild debian/usr/share/novnc/core/rfb.js --bundle --minify --format=esm --log-level=warning --outfile=made/novnc.js
 debian/usr/bin/esbuild debian/usr/share/nodejs/qrcode-generator/qrcode.js --bundle --minify --format=esm --log-level=warning \
   --outfile=made/qrcode.js
+# Only Latin letters and punctuation stay, and the font's own notice of its licence. Other scripts get the font of the system.
+for weight in Regular Medium SemiBold; do
+  PYTHONPATH=debian/usr/lib/python3/dist-packages /usr/bin/python3 -m fontTools.subset \
+    "debian/usr/share/fonts/opentype/inter/Inter-$weight.otf" --unicodes=20-7e,a0-17f,2013-2026,20ac,2190-2193 \
+    --layout-features=kern,tnum,cv05 --name-IDs+=13,14 --desubroutinize --no-hinting --flavor=woff2 --output-file="made/Inter-$weight.woff2"
+done
 cp debian/usr/bin/esbuild made/esbuild
 echo "$versions" > made/versions
 

@@ -15,13 +15,13 @@ PACKED = PAGES / "packed"
 # The browser asks for these files. Each gets everything that it imports, because 30 requests would delay the first picture.
 ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css", "base/theme.js", "style/manual.css"]
 # Only the screens that need these large libraries load them.
-LATE = ["parts/novnc.js", "parts/qrcode.js", "parts/uplot.js", "parts/xterm.js"]
-OTHERS = ["index.html", "icon.svg", "parts/uplot.css", "parts/xterm.css"]
+LATE = ["parts/novnc.js", "parts/qrcode.js", "parts/xterm.js"]
+OTHERS = ["index.html", "icon.svg", "parts/xterm.css", *(f"parts/Inter-{weight}.woff2" for weight in ("Regular", "Medium", "SemiBold"))]
 
 
 def join(entry):
     """Returns a file together with all that it imports. The names of functions stay, so that error messages are readable."""
-    options = ["--bundle", "--format=esm", "--minify-whitespace", "--charset=utf8", "--log-level=warning"]
+    options = ["--bundle", "--format=esm", "--minify-whitespace", "--charset=utf8", "--log-level=warning", "--external:*.woff2"]
     command = [PAGES / "parts" / "esbuild", entry, *options, *(f"--external:*/{name}" for name in LATE)]
     done = subprocess.run(command, cwd=PAGES, stdout=subprocess.PIPE)
     if done.returncode:

@@ -10,7 +10,8 @@ import { useRoute } from "./route.js";
 import { logOut, readSession, SessionContext, useSession } from "./session.js";
 import { unlessTyped } from "./typed.js";
 import { runUploads } from "./upload.js";
-import { Empty, Heading, ProblemBox } from "../components/basics.js";
+import { AlertSource } from "../components/alert-list.js";
+import { Empty, Heading, ProblemBox, leaveAfter } from "../components/basics.js";
 import { Question } from "../components/confirmation.js";
 import { DiscardQuestion } from "../components/dialog.js";
 import { Layout } from "../components/layout.js";
@@ -81,6 +82,7 @@ function Screens({ onLogOut }) {
   `;
   return html`
     <${PoolContext.Provider} value=${view}>
+      ${isFullWindow && html`<div class="corner"><${Work} /></div>`}
       ${isFullWindow ? (
         content
       ) : html`
@@ -91,7 +93,6 @@ function Screens({ onLogOut }) {
           ${content}
         <//>
       `}
-      ${isFullWindow && html`<div class="corner"><${Work} /></div>`}
       ${palette !== null && html`<${Palette} start=${palette} onClose=${() => setPalette(null)} />`}
       <${Question} screen=${`${route.path} ${view.isPast}`} />
       <${DiscardQuestion} />
@@ -149,7 +150,7 @@ function App() {
   const end = () => logOut().then(() => setSession({ ...session, account: undefined, hasEnded: false }));
   return html`
     <${SessionContext.Provider} value=${session}>
-      <${Screens} onLogOut=${end} />
+      <${AlertSource}><${Screens} onLogOut=${() => leaveAfter(end)} /><//>
     <//>
   `;
 }

@@ -186,9 +186,13 @@ export class PoolView {
     return this.once(`machines on ${server}`, () => [...(this.census.servers.get(server)?.values() ?? [])].sort(byName));
   }
 
-  /** The machines that somebody should look at, ordered by name. */
-  troubledMachines() {
-    return this.once("troubled machines", () => [...this.census.attention.values()].sort(byName));
+  /**
+   * The version of a reading whose cost grows with the machines. In a large pool it follows the clock instead of each change.
+   * @param {number} machinesPerSecond
+   */
+  pacedIndex(machinesPerSecond) {
+    const seconds = Math.floor(this.machines.size / machinesPerSecond);
+    return seconds ? Math.floor(Date.now() / 1000 / seconds) : this.index;
   }
 
   /**

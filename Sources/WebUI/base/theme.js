@@ -8,7 +8,6 @@ export function setTheme(theme) {
   if (theme === "system") localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, theme);
   document.documentElement.dataset.theme = theme;
-  window.dispatchEvent(new Event("theme"));
 }
 
 document.documentElement.dataset.theme = readTheme();

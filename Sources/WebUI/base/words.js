@@ -1,12 +1,14 @@
 // Numbers, times and statuses as people read them.
 
-const number = new Intl.NumberFormat("en");
+/**
+ * The first use of `Intl` loads the data of a locale, which would delay the first picture.
+ * @param {number} amount
+ */
+export const digits = (amount) => String(amount).replace(/^-?\d{4,}/, (integer) => integer.replace(/\B(?=(\d{3})+$)/g, ","));
 /** @param {number} amount @param {string} one @param {string} many */
-export const count = (amount, one, many = `${one}s`) => `${number.format(amount)} ${amount === 1 ? one : many}`;
-/** @param {number} amount */
-export const digits = (amount) => number.format(amount);
+export const count = (amount, one, many = `${one}s`) => `${digits(amount)} ${amount === 1 ? one : many}`;
 /** @param {number} kilobits */
-const gigabits = (kilobits) => number.format(Math.round(kilobits / 1e6));
+const gigabits = (kilobits) => digits(Math.round(kilobits / 1e6));
 /**
  * Something that is free, of a whole, in the words of a person.
  * @param {number} free @param {number} whole
@@ -21,7 +23,7 @@ export function size(mebibytes) {
   if (mebibytes === undefined) return "–";
   const [amount, unit] =
     mebibytes >= 1048576 ? [mebibytes / 1048576, "TiB"] : mebibytes >= 1024 ? [mebibytes / 1024, "GiB"] : [mebibytes, "MiB"];
-  return `${number.format(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${unit}`;
+  return `${digits(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${unit}`;
 }
 
 /**
@@ -62,9 +64,19 @@ export function duration(milliseconds) {
   return `${Math.round(seconds / 86400)} days`;
 }
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
-const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
-const whole = new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeStyle: "medium", hourCycle: "h23" });
+/**
+ * Makes a format at its first use, because that is slow and most screens need none.
+ * @param {Intl.DateTimeFormatOptions} options
+ */
+export function timeFormat(options) {
+  /** @type {Intl.DateTimeFormat | undefined} */
+  let format;
+  return (/** @type {Date | number} */ time) => (format ??= new Intl.DateTimeFormat(undefined, options)).format(time);
+}
+
+const clock = timeFormat({ hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
+const day = timeFormat({ day: "numeric", month: "short" });
+const whole = timeFormat({ dateStyle: "long", timeStyle: "medium", hourCycle: "h23" });
 
 /**
  * The time of day, with the date if it is not today.
@@ -73,11 +85,11 @@ const whole = new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeStyle:
 export function moment(text) {
   const time = new Date(text);
   return time.toDateString() === new Date().toDateString()
-    ? clock.format(time)
-    : `${day.format(time)}, ${clock.format(time)}`;
+    ? clock(time)
+    : `${day(time)}, ${clock(time)}`;
 }
 /** @param {string} text */
-export const fullMoment = (text) => whole.format(new Date(text));
+export const fullMoment = (text) => whole(new Date(text));
 
 /**
  * For each status of a machine: the word, the symbol, and the tone of both.
@@ -143,18 +155,22 @@ export const serverStatus = look(SERVER_STATUSES);
 export const taskStatus = look(TASK_STATUSES);
 export const storageStatus = look(STORAGE_STATUSES);
 const plainMachineStatus = look(MACHINE_STATUSES);
+const WAITS_FOR_DISKS = { word: "Waits for disks", symbol: "error", tone: "bad" };
 const SHOULD_RUN = { word: "Off, waiting to start", symbol: "clock", tone: "warn" };
 
 /** @param {MachineState} machine */
-export const machineStatus = (machine) =>
-  machine.status === "PoweredOff" && machine.blockedReason ? SHOULD_RUN : plainMachineStatus(machine.status);
+export function machineStatus(machine) {
+  if (machine.status === "Running" && machine.waitsForDisks) return WAITS_FOR_DISKS;
+  return machine.status === "PoweredOff" && machine.blockedReason ? SHOULD_RUN : plainMachineStatus(machine.status);
+}
 
 /**
  * Whether somebody should look at a machine.
  * @param {MachineState} machine
  */
 export const needsAttention = (machine) =>
-  ["Error", "Unknown", "Frozen"].includes(machine.status) || Boolean(machine.blockedReason) || Boolean(machine.unmanagedDomains?.length);
+  ["Error", "Unknown", "Frozen"].includes(machine.status) ||
+  Boolean(machine.blockedReason || machine.waitsForDisks || machine.unmanagedDomains?.length);
 
 /** @type {{ [kind in API.Task["kind"]]?: string }} */
 const TASKS = {
@@ -185,8 +201,11 @@ export const withRemedy = (sentence, remedy) => [sentence, remedy?.text].filter(
  * The reason why a machine waits, or else the cause of its status.
  * @param {API.Machine} machine
  */
-export const machineReason = ({ blockedReason, blockedRemedy, cause, remedy }) =>
-  blockedReason ? { sentence: blockedReason, remedy: blockedRemedy } : { sentence: cause, remedy };
+export function machineReason({ status, blockedReason, blockedRemedy, cause, remedy, waitsForDisks }) {
+  if (blockedReason) return { sentence: blockedReason, remedy: blockedRemedy };
+  if (status === "Running" && waitsForDisks) return { sentence: "The repository of its disks is unreachable.", remedy: undefined };
+  return { sentence: cause, remedy };
+}
 
 /**
  * The API writes a principal as its kind and its name: "operator anna". For an account, people need only the name.

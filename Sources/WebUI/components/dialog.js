@@ -127,7 +127,7 @@ export function FormDialog({ title, action, kind = "primary", onSubmit, onClose,
     <${Dialog} title=${title} onClose=${onClose}>
       <form onSubmit=${submit} onKeyDown=${ignoreHeldEnter}>
         <div class="fields">${children}</div>
-        <${ProblemBox} problem=${state.problem} />
+        <${ProblemBox} problem=${state.problem} isAnswer />
         <footer>
           <${Button} onClick=${onClose}>Cancel<//>
           <button type="submit" class=${`button ${kind}`} disabled=${state.isBusy || isDisabled}>

@@ -1,7 +1,9 @@
 import { html } from "../base/preact.js";
 
 /** An address beside this file, so that browsers keep the picture as long as the pages. */
-export const LOGO = new URL("../icon.svg", import.meta.url).pathname;
+const LOGO = new URL("../icon.svg", import.meta.url).pathname;
+
+export const Wordmark = () => html`<span class="wordmark"><img src=${LOGO} alt="" width="26" height="26" /><b>ovm</b> <span>Manager</span></span>`;
 
 // Our own symbols, drawn with lines on a field of 20 by 20.
 /** @type {Record<string, string>} */
@@ -16,6 +18,7 @@ const PATHS = {
   busy: "M15.8 10A5.8 5.8 0 1 1 10 4.2",
   done: "M4.5 10.5l3.6 3.6 7.4-8",
   clock: "M10 10m-7 0a7 7 0 1 0 14 0a7 7 0 1 0 -14 0M10 6v4.2l2.8 1.6",
+  hint: "M10 10m-7 0a7 7 0 1 0 14 0a7 7 0 1 0 -14 0M10 9.5v4M10 6.6v.2",
   stop: "M5.5 5.5h9v9h-9z",
   reboot: "M15.5 8A6 6 0 1 0 16 11.5M16 4v4h-4",
   pool: "M2.5 4.5h9v3h-9zM13.5 4.5h4v3h-4zM2.5 9h4v3h-4zM8.5 9h9v3h-9zM2.5 13.5h7v3h-7z",

@@ -1,10 +1,11 @@
 // What surrounds every screen: navigation, the state of the connection, search and account.
-import { html } from "../base/preact.js";
+import { html, useState } from "../base/preact.js";
 import { usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, duration } from "../base/words.js";
-import { Icon, LOGO } from "./icon.js";
+import { duration } from "../base/words.js";
+import { AlertCount } from "./alert-list.js";
+import { Icon, Wordmark } from "./icon.js";
 import { ManualLink } from "./manual.js";
 import { Menu } from "./dialog.js";
 import { TimeBar } from "./time-bar.js";
@@ -23,10 +24,11 @@ export const SCREENS = [
   ["people", "People", "people"],
   ["settings", "Settings", "settings"],
 ];
+/** The bottom bar of a phone has these screens. "More" shows all. */
+const IN_BOTTOM_BAR = ["", "vms", "alerts", "tasks"];
 /** @param {Session} session */
 export const screensFor = (session) =>
-  SCREENS.filter(([path]) =>
-    path === "alerts" ? session.account?.seesWholePool : !["storage", "backups"].includes(path) || session.features.includes("storage"));
+  SCREENS.filter(([path]) => !["storage", "backups"].includes(path) || session.features.includes("storage"));
 
 /** @param {{ view: PoolView }} props */
 function Connection({ view }) {
@@ -120,16 +122,14 @@ export function Layout({ children, openPalette, onLogOut }) {
   const session = useSession();
   const [first = ""] = readRoute().path;
   const chosen = first === "new-machine" ? "vms" : first;
-  const trouble = view.census.count((machine) => ["Error", "Unknown", "Frozen"].includes(machine.status));
+  const [isUnfolded, setIsUnfolded] = useState(false);
   return html`
     <a class="skip" href="#content">
       Skip to the content
     </a>
     <header class="top">
-      <a class="brand" href="/ui/">
-        <img src=${LOGO} alt="" width="26" height="26" />
-        <span>${view.pool?.name ?? "ovm"}</span>
-      </a>
+      <a class="brand" href="/ui/"><${Wordmark} /></a>
+      <b class="pool-name">${view.pool?.name}</b>
       <${Connection} view=${view} />
       <button type="button" class="search" onClick=${() => openPalette("")} aria-label="Search, or run a command">
         <${Icon} name="search" size=${16} />
@@ -147,21 +147,24 @@ export function Layout({ children, openPalette, onLogOut }) {
         ]}
       />
     </header>
-    <nav class="side" aria-label="Screens">
-      <ul>
+    <nav class=${`side ${isUnfolded ? "unfolded" : ""}`} aria-label="Screens">
+      <ul onClick=${() => setIsUnfolded(false)}>
         ${screensFor(session)
           .filter(([path]) => path !== "people" || mayAct(session, "viewer"))
           .map(([path, word, icon]) => html`
-            <li key=${path}>
+            <li key=${path} data-screen=${path} class=${IN_BOTTOM_BAR.includes(path) ? "" : "folded"}>
               <a href=${`/ui/${path}`} aria-current=${path === chosen ? "page" : undefined}>
                 <${Icon} name=${icon} />
                 <span>${path || session.account.seesWholePool ? word : "Home"}</span>
-                ${path === "alerts" && view.pool?.openAlerts > 0 && html`<i class="dot" title=${count(view.pool.openAlerts, "open alert")}></i>`}
-                ${path === "vms" && trouble > 0 && html`<i class="dot" title="Some machines need attention"></i>`}
+                ${path === "alerts" && html`<${AlertCount} />`}
               </a>
             </li>
           `)}
       </ul>
+      <button type="button" aria-expanded=${isUnfolded} onClick=${() => setIsUnfolded(!isUnfolded)}>
+        <${Icon} name=${isUnfolded ? "down" : "more"} />
+        <span>More</span>
+      </button>
     </nav>
     <main id="content" tabindex="-1" class=${view.connection === "lost" ? "stale" : ""}>
       <${TimeBar} />

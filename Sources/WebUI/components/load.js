@@ -1,24 +1,19 @@
-// Load over time: large charts with axes, and the small ones on the page of a machine.
-import { html, useEffect, useRef } from "../base/preact.js";
+// Load over time: charts in plain SVG, each with its scale and its latest values.
+import { html, useMemo, useRef, useState } from "../base/preact.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { MEASURING_STEP, PERIODS, readLoad, useTicks } from "../base/usage.js";
-import { moment, size } from "../base/words.js";
-import { Card, useReading, useStyleSheet } from "./basics.js";
+import { moment, size, timeFormat } from "../base/words.js";
+import { Card, useReading } from "./basics.js";
 
 /** @typedef {import("../base/usage.js").Load} Load */
 /** @typedef {import("../base/usage.js").Period} Period */
 /** @typedef {{ title: string, isShare?: boolean, lines: Array<[import("../base/usage.js").Measure, string]> }} Subject */
 
-const HEIGHT = 180;
-const COLOURS = ["--accent", "--second-line"];
 /** Only the chart of an hour changes visibly in less time. */
 const SLOW_REFRESH = 300000;
-const [clock, exactClock, date] = /** @type {Intl.DateTimeFormatOptions[]} */ ([
-  { hour: "2-digit", minute: "2-digit", hourCycle: "h23" },
-  { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" },
-  { day: "numeric", month: "short" },
-]).map((options) => new Intl.DateTimeFormat(undefined, options));
+const clock = timeFormat({ hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const date = timeFormat({ day: "numeric", month: "short" });
 
 /** @type {Record<string, Subject>} */
 const SUBJECTS = {
@@ -43,7 +38,11 @@ const wordOf = ({ isShare }, value) => (typeof value !== "number" ? "–" : isSh
  * The upper end of a chart. An idle device must not look busy, so it is at least 10 kB/s.
  * @param {Subject} subject @param {number} most
  */
-const ceiling = ({ isShare }, most) => (isShare ? 1 : Math.max(10000, 1.15 * most));
+function ceiling({ isShare }, most) {
+  if (isShare) return 1;
+  const unit = 10 ** Math.floor(Math.log10(Math.max(10000, most)));
+  return unit * ([1, 2, 4, 6, 8].find((factor) => unit * factor >= most) ?? 10);
+}
 
 /**
  * Reads the load of the period that the address names, and keeps it up to date.
@@ -90,115 +89,6 @@ function noteOf({ load, problem, chosen }) {
   return isShorter ? `Measured since ${moment(1000 * load.times[0])}` : "";
 }
 
-/** Waits until the browser has nothing else to do. A chart takes some time, and must not delay the next click. */
-const spareTime = () =>
-  new Promise((begin) => {
-    if (window.requestIdleCallback) requestIdleCallback(begin, { timeout: 500 });
-    else setTimeout(begin);
-  });
-
-/** @param {number[]} ticks in seconds since 1970 */
-function timeLabels(ticks) {
-  const distance = ticks[1] - ticks[0];
-  const isMidnight = (/** @type {number} */ seconds) => new Date(1000 * seconds).getHours() === 0;
-  const formatOf = (/** @type {number} */ seconds) =>
-    distance >= 86400 || (distance >= 3600 && isMidnight(seconds)) ? date : distance < 60 ? exactClock : clock;
-  return ticks.map((seconds) => formatOf(seconds).format(1000 * seconds));
-}
-
-/** @param {{ load: Load, subject: Subject }} props */
-function Chart({ load, subject }) {
-  /** @type {Ref<HTMLElement>} */
-  const place = useRef();
-  /** @type {{ chart?: import("../parts/uplot.js").uPlot, data?: number[][] }} */
-  const own = useRef({}).current;
-  own.data = [load.times, ...subject.lines.map(([measure]) => load.values(measure))];
-  useEffect(() => own.chart?.setData(own.data), [load]);
-  useEffect(() => {
-    const scheme = window.matchMedia("(prefers-color-scheme: dark)");
-    const draw = () => own.chart?.redraw();
-    const observer = new ResizeObserver(() => own.chart?.setSize({ width: place.current.clientWidth, height: HEIGHT }));
-    Promise.all([import("../parts/uplot.js"), spareTime()]).then(([{ uPlot }]) => {
-      if (!place.current) return;
-      // A canvas does not know the colours of a style sheet, so the browser computes them.
-      const colour = (/** @type {string} */ name) => () => {
-        place.current.style.color = `var(${name})`;
-        const found = getComputedStyle(place.current).color;
-        place.current.style.color = "";
-        return found;
-      };
-      /** @type {import("../parts/uplot.js").Series[]} */
-      const lines = subject.lines.map(([, label], at) => ({
-        label,
-        stroke: colour(COLOURS[at]),
-        width: 2,
-        value: (_, value) => wordOf(subject, value),
-      }));
-      const axis = { stroke: colour("--muted"), grid: { stroke: colour("--line"), width: 1 } };
-      own.chart = new uPlot(
-        {
-          width: place.current.clientWidth,
-          height: HEIGHT,
-          scales: {
-            // uPlot would show a single measurement among years.
-            x: { range: () => [Math.min(own.data[0][0], own.data[0].at(-1) - 60), own.data[0].at(-1)] },
-            y: { range: () => [0, ceiling(subject, Math.max(...own.data.slice(1).flat()))] },
-          },
-          cursor: { drag: { x: false } },
-          padding: [10, 26, 0, 0],
-          series: [{ value: (_, seconds) => (seconds ? moment(seconds * 1000) : "–") }, ...lines],
-          axes: [
-            { ...axis, size: 32, space: 76, values: (_, ticks) => timeLabels(ticks) },
-            { ...axis, size: subject.isShare ? 58 : 76, values: (_, ticks) => ticks.map((value) => wordOf(subject, value)) },
-          ],
-        },
-        own.data,
-        place.current,
-      );
-      observer.observe(place.current);
-      scheme.addEventListener("change", draw);
-      window.addEventListener("theme", draw);
-    });
-    return () => {
-      observer.disconnect();
-      scheme.removeEventListener("change", draw);
-      window.removeEventListener("theme", draw);
-      own.chart?.destroy();
-    };
-  }, []);
-  return html`<div class="chart" ref=${place}></div>`;
-}
-
-/** @param {{ query: Query<"GET", "/usage"> }} props */
-function Charts({ query }) {
-  useStyleSheet("uplot.css");
-  const reading = useLoad(query, query.vm ? "hour" : "day");
-  const { load } = reading;
-  const note = noteOf(reading);
-  const rates = query.vm || query.server ? [SUBJECTS.disk, SUBJECTS.network] : [];
-  return html`
-    <${Card} title="Load" kind="charts" actions=${html`<span class="note">${note}</span><${Periods} chosen=${reading.chosen} />`}>
-      ${load?.times.length > 0 && html`
-        <${Chart} load=${load} subject=${SUBJECTS.shares} />
-        <div class="columns">
-          ${rates.map((subject) => html`
-            <div key=${subject.title}>
-              <h3>${subject.title}</h3>
-              <${Chart} load=${load} subject=${subject} />
-            </div>
-          `)}
-        </div>
-      `}
-    <//>
-  `;
-}
-
-/**
- * The load of the pool, or of the server or machine that `query` names.
- * @param {{ query?: Query<"GET", "/usage"> }} props
- */
-export const LoadCard = ({ query = {} }) => useSession().features.includes("usage") && html`<${Charts} query=${query} />`;
-
 /**
  * The path of a line in a field of 100 by 100. A step without a measurement leaves a gap.
  * @param {number[]} values @param {number} top
@@ -212,43 +102,81 @@ function linePath(values, top) {
   return values.map((value, at) => (value === null ? "" : `${begin(at)}L${point(at)}`)).join("");
 }
 
-/** @param {{ subject: Subject, load?: Load, isLive: boolean, word?: (share: number) => string }} props */
-function SmallChart({ subject, load, isLive, word }) {
-  const lines = subject.lines.map(([measure, label]) => ({ label, values: load?.values(measure) ?? [] }));
-  const top = ceiling(subject, Math.max(0, ...lines.flatMap(({ values }) => values)));
-  const latest = (/** @type {number[]} */ values) => {
-    const value = isLive ? values.at(-1) : undefined;
-    return word && value ? word(value) : wordOf(subject, value);
+/**
+ * The area below each unbroken piece of a line.
+ * @param {string} line
+ */
+const areaPath = (line) => line.replace(/M([\d.]+)[^M]*/g, "$&V100H$1Z");
+
+/**
+ * The beginning, the middle and the end of the time axis.
+ * @param {number[]} times in seconds since 1970
+ */
+function timeLabels(times) {
+  const span = times[times.length - 1] - times[0];
+  const write = span > 2 * 86400 ? date : span < 300 ? moment : clock;
+  return (span ? [0, 0.5, 1] : [0]).map((share) => write(1000 * (times[0] + share * span)));
+}
+
+/**
+ * The figures above the chart are the latest ones, or those below the pointer.
+ * @param {{ subject: Subject, load: Load, machine?: API.Machine }} props
+ */
+function Chart({ subject, load, machine }) {
+  const [pointed, setPointed] = useState(/** @type {number | undefined} */ (undefined));
+  const { lines, top, labels } = useMemo(() => {
+    const measured = subject.lines.map(([measure, label]) => ({ label, values: load.values(measure) }));
+    const most = ceiling(subject, Math.max(0, ...measured.flatMap(({ values }) => values)));
+    return { lines: measured.map((line) => ({ ...line, path: linePath(line.values, most) })), top: most, labels: timeLabels(load.times) };
+  }, [load]);
+  const at = Math.round((pointed ?? 1) * (load.times.length - 1));
+  const hasFigures = pointed !== undefined || !machine || machine.server;
+  const write = (/** @type {number} */ value) =>
+    machine && subject === SUBJECTS.memory && value ? size(Math.round(value * machine.requirements.memoryMiB)) : wordOf(subject, value);
+  const point = (/** @type {On<PointerEvent>} */ { target, clientX }) => {
+    const { left, width } = target.getBoundingClientRect();
+    setPointed(Math.max(0, Math.min(1, (clientX - left) / width)));
   };
   return html`
-    <div class="small-chart" role="group" aria-label=${`${subject.title} load`}>
-      <span>${subject.title}</span>
-      <p>${lines.map(({ label, values }) => html`<span key=${label}><b>${latest(values)}</b> ${label}</span>`)}</p>
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-        ${lines.map(({ label, values }) => html`<path key=${label} d=${linePath(values, top)} />`)}
+    <div class="chart" role="group" aria-label=${`${subject.title} load`}>
+      <div class="keys">
+        <h3>${pointed === undefined ? subject.title : moment(1000 * load.times[at])}</h3>
+        ${lines.map(({ label, values }, number) => html`
+          <span class=${`line-${number}`}><i></i><b>${hasFigures ? write(values[at]) : "–"}</b> ${label}</span>
+        `)}
+      </div>
+      <div class="scale"><span>${write(top)}</span><span>${write(top / 2)}</span><span>0</span></div>
+      <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" onPointerMove=${point} onPointerLeave=${() => setPointed(undefined)}>
+        <path class="grid" d="M0 0H100M0 50H100M0 100H100" />
+        <path class="area line-0" d=${areaPath(lines[0].path)} />
+        ${lines.map(({ path }, number) => html`<path class=${`line line-${number}`} d=${path} />`)}
+        ${pointed !== undefined && html`<path class="pointer" d=${`M${100 * pointed} 0V100`} />`}
       </svg>
+      <div class="times">${labels.map((label) => html`<span>${label}</span>`)}</div>
     </div>
   `;
 }
 
-/**
- * Four small charts, each with its latest value. They need no library, so they do not delay the page.
- * @param {{ machine: API.Machine }} props
- */
-export function SmallCharts({ machine }) {
-  const reading = useLoad({ vm: machine.name }, "hour");
-  const shared = { load: reading.load, isLive: Boolean(machine.server) };
-  const memory = (/** @type {number} */ share) => size(Math.round(share * machine.requirements.memoryMiB));
+/** @param {{ query: Query<"GET", "/usage">, machine?: API.Machine }} props */
+function Charts({ query, machine }) {
+  const reading = useLoad(query, query.vm ? "hour" : "day");
+  const { load } = reading;
+  const note = noteOf(reading);
+  const subjects = query.vm || query.server ? [SUBJECTS.cpu, SUBJECTS.memory, SUBJECTS.disk, SUBJECTS.network] : [SUBJECTS.shares];
   return html`
-    <div class="small-charts">
-      <${SmallChart} subject=${SUBJECTS.cpu} ...${shared} />
-      <${SmallChart} subject=${SUBJECTS.memory} word=${memory} ...${shared} />
-      <${SmallChart} subject=${SUBJECTS.disk} ...${shared} />
-      <${SmallChart} subject=${SUBJECTS.network} ...${shared} />
-      <div class="below">
-        <span class="note">${noteOf(reading)}</span>
-        <${Periods} chosen=${reading.chosen} />
-      </div>
-    </div>
+    <${Card} title="Load" kind="charts" actions=${html`<span class="note">${note}</span><${Periods} chosen=${reading.chosen} />`}>
+      ${load && load.times.length > 0 && html`
+        <div class="chart-grid">
+          ${subjects.map((subject) => html`<${Chart} key=${subject.title} subject=${subject} load=${load} machine=${machine} />`)}
+        </div>
+      `}
+    <//>
   `;
 }
+
+/**
+ * The load of the pool, or of the server or machine that `query` names.
+ * @param {{ query?: Query<"GET", "/usage">, machine?: API.Machine }} props
+ */
+export const LoadCard = ({ query = {}, machine }) =>
+  useSession().features.includes("usage") && html`<${Charts} query=${query} machine=${machine} />`;

@@ -1,7 +1,6 @@
 // The picture of a machine's screen on its page. A click on it opens the display or the console.
 import { html, useEffect, useLayoutEffect, useState } from "../base/preact.js";
 import { part } from "../base/api.js";
-import { readRoute } from "../base/route.js";
 import { hasConsole, hasDisplay, keepPicture, lookAt, pictureOf } from "../base/screen-pictures.js";
 import { useSession } from "../base/session.js";
 import { useTicks } from "../base/usage.js";
@@ -32,8 +31,7 @@ export function ScreenPicture({ machine, detail, view }) {
     setKept(keepPicture(session, machine, sight));
     setIsLooking(false);
   };
-  // A link to one of the tabs is not about the screen.
-  const isDue = mayLook && !picture && machine.status === "Running" && !readRoute().query.has("tab") && !document.hidden;
+  const isDue = mayLook && !picture && machine.status === "Running" && !document.hidden;
   useEffect(() => {
     if (!isDue) return undefined;
     const timer = setTimeout(look, Date.now() - Date.parse(machine.bootedAt) < BOOT ? BOOT : STAY);

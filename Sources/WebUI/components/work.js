@@ -19,7 +19,6 @@ const MOST_ROWS = 20;
  * @typedef {object} Failure
  * @property {string} key
  * @property {string} title
- * @property {boolean} [isUnknown] the pool may have done the work
  * @property {string} [text]
  * @property {API.Remedy} [remedy]
  * @property {string} [page] the screen of its object
@@ -34,7 +33,7 @@ const titleOf = (task) => `${taskWord(task.kind)} ${task.target}`;
  * Failed uploads, refused requests of this tab, and failed tasks.
  * @returns {Failure[]}
  */
-export function useFailures() {
+function useFailures() {
   useChanges(now);
   useWork();
   useRequests();
@@ -44,7 +43,7 @@ export function useFailures() {
       remedy: upload.problem.remedy, dismiss: () => upload.forget(),
     })),
     ...refusedRequests().map(({ machine, word, problem, dismiss }) => ({
-      key: `request ${machine.id}`, title: `${word} ${machine.name}`, isUnknown: problem.type === "outcome-unknown",
+      key: `request ${machine.id}`, title: `${word} ${machine.name}`,
       text: problem.message, remedy: problem.remedy, page: `/ui/vms/${part(machine.name)}`, dismiss,
     })),
     ...failedTasks().map((task) => ({
@@ -55,7 +54,7 @@ export function useFailures() {
 }
 
 /** @param {Failure[]} failures */
-export function dismissAll(failures) {
+function dismissAll(failures) {
   dismissTasks(failures.filter(({ task }) => task).map(({ task }) => task.id));
   for (const failure of failures) if (!failure.task) failure.dismiss();
 }
@@ -201,14 +200,11 @@ function Drawer({ tasks, failures, onClose }) {
 
 /** The drawer stays open from one screen to the next, also if that has no header. */
 let wasOpen = false;
-/** @type {(isOpen: boolean) => void} */
-let show;
-export const openDrawer = () => show(true);
 
 /** The button that counts the work, and its drawer. */
 export function Work() {
   const [isOpen, setIsOpen] = useState(wasOpen);
-  [wasOpen, show] = [isOpen, setIsOpen];
+  wasOpen = isOpen;
   /** @type {Ref<HTMLElement>} */
   const button = useRef();
   const failures = useFailures();

@@ -3,49 +3,26 @@ import { html, useState } from "../base/preact.js";
 import { get, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, withRemedy } from "../base/words.js";
-import { Button, Card, Empty, Facts, Heading, ProblemBox, Time, useReading } from "../components/basics.js";
+import { withRemedy } from "../base/words.js";
+import { AlertList, alertVersion, groupAlerts } from "../components/alert-list.js";
+import { Button, Card, Empty, Facts, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
-import { RemedyButton } from "../components/remedy.js";
 
 /** @type {Record<string, Look>} */
-export const ALERT_LOOKS = {
-  critical: { word: "Critical", symbol: "error", tone: "bad" },
-  warning: { word: "Warning", symbol: "error", tone: "warn" },
-  over: { word: "Over", symbol: "done", tone: "quiet" },
+const WAY_LOOKS = {
   failed: { word: "Failed", symbol: "error", tone: "bad" },
   sent: { word: "Sent", symbol: "done", tone: "good" },
 };
 const WAYS = { mail: "Mail", webhook: "Webhook" };
-
-/** @param {{ alerts: API.Alert[] }} props */
-const AlertList = ({ alerts }) => html`
-  <ul class="devices alerts">
-    ${alerts.map((alert) => html`
-      <li key=${alert.id}>
-        <${Status} status=${ALERT_LOOKS[alert.endedAt ? "over" : alert.severity]} />
-        <div>
-          <b>${alert.message}</b>
-          ${alert.remedy?.text && html`<span>${alert.remedy.text}</span>`}
-          <span>
-            ${alert.endedAt ? html`From <${Time} at=${alert.since} /> to <${Time} at=${alert.endedAt} />` : html`Since <${Time} at=${alert.since} />`}
-            ${alert.unsent.length > 0 && ` · not yet sent by ${alert.unsent.join(" and ")}`}
-          </span>
-        </div>
-        <${RemedyButton} remedy=${alert.remedy} />
-      </li>
-    `)}
-  </ul>
-`;
 
 /** @param {{ ways: API.AlertWay[], server?: string }} props */
 const WayList = ({ ways, server }) => html`
   <ul class="devices alerts" aria-live="polite">
     ${ways.map((way) => html`
       <li key=${way.way}>
-        <${Status} status=${ALERT_LOOKS[way.cause ? "failed" : "sent"]} />
+        <${Status} status=${WAY_LOOKS[way.cause ? "failed" : "sent"]} />
         <div>
           <b>${WAYS[way.way]}</b>
           <span>${way.cause ? withRemedy(way.cause, way.remedy) : `Server ${server} has sent a test message.`}</span>
@@ -186,34 +163,28 @@ function DeliveryCard({ ways, view }) {
   `;
 }
 
-/**
- * The alert of a server without a master changes no index. The age of the state grows then.
- * @param {PoolView} view
- */
-export const alertVersion = (view) => (view.master ? view.index : `old ${Math.floor((view.age ?? Date.now()) / 5000)}`);
-
 export function AlertsScreen() {
   const view = usePool();
-  const maySee = useSession().account.seesWholePool;
-  const { value, problem } = useReading(
-    async (signal) => (maySee ? get("/alerts", { consistency: "stale", all: "true" }, signal) : undefined),
-    "alerts",
-    alertVersion(view),
-  );
-  const open = value?.alerts.filter((alert) => !alert.endedAt) ?? [];
-  const ended = value?.alerts.filter((alert) => alert.endedAt) ?? [];
+  const { seesWholePool } = useSession().account;
+  const reading = useReading((signal) => get("/alerts", { consistency: "stale", all: "true" }, signal), "alerts", alertVersion(view));
+  const { value, problem } = reading;
+  const { troubles, advice, mayHandle, summary } = groupAlerts(reading);
+  const resolved = value?.alerts.filter((alert) => alert.endedAt) ?? [];
+  /** @param {string} title @param {API.Alert[]} alerts */
+  const group = (title, alerts) =>
+    alerts.length > 0 && html`<${Card} title=${title}><${AlertList} alerts=${alerts} mayHandle=${mayHandle} /><//>`;
   return html`
-    <${Heading} title="Alerts" note=${value && count(open.length, "open alert")} />
+    <${Heading} title="Alerts" note=${summary} />
     <${ProblemBox} problem=${problem} />
-    ${!maySee && html`<${Empty} icon="lock" title="Not for this account">Alerts are about the whole pool, and you see only a part of it.<//>`}
     ${value && html`
       <div>
-        <${Card} title="Open" kind=${open.length ? "attention" : ""}>
-          ${open.length ? html`<${AlertList} alerts=${open} />` : html`<p>The pool has no open alerts.</p>`}
-        <//>
-        ${open.some((alert) => alert.subject === "secrets") && html`<${SecretsCard} view=${view} />`}
-        <${DeliveryCard} ways=${value.ways} view=${view} />
-        ${ended.length > 0 && html`<${Card} title="Over"><${AlertList} alerts=${ended} /><//>`}
+        ${group("Open", troubles) || (!problem && html`
+          <${Card}><${Empty} icon="bell" title="Nothing is open">An alert ends by itself when its cause is gone.<//><//>
+        `)}
+        ${troubles.some((alert) => alert.subject === "secrets") && html`<${SecretsCard} view=${view} />`}
+        ${group("Advice", advice)}
+        ${seesWholePool && html`<${DeliveryCard} ways=${value.ways} view=${view} />`}
+        ${group("Resolved", resolved)}
       </div>
     `}
   `;

@@ -11,7 +11,7 @@ const PARTS = [
     "Copyright 2017–2025 The xterm.js authors; 2014–2016 SourceLair; 2012–2013 Christopher Jeffrey",
     "https://github.com/xtermjs/xterm.js",
   ],
-  ["uPlot", "1.6", "MIT", "Copyright 2025 Leon Sorokin", "https://github.com/leeoniya/uPlot"],
+  ["Inter", "4.0", "OFL-1.1", "Copyright 2016–2022 The Inter Project Authors", "https://github.com/rsms/inter"],
   ["qrcode-generator", "1.4", "MIT", "Copyright 2009 Kazuhiko Arase", "https://github.com/kazuhikoarase/qrcode-generator"],
   ["noVNC", "1.3", "MPL-2.0", "Copyright 2022 The noVNC authors", "https://github.com/novnc/noVNC"],
   [
@@ -78,6 +78,7 @@ export const LicencesScreen = () => html`
       <a href="https://www.apache.org/licenses/LICENSE-2.0" target="_blank" rel="noreferrer">
         Apache-2.0
       </a>
+      , <a href="https://openfontlicense.org" target="_blank" rel="noreferrer">OFL-1.1</a>
       . noVNC is unchanged; its source is at the address above.
     </p>
   <//>

@@ -2,8 +2,16 @@ import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/prea
 import { logIn } from "../base/session.js";
 import { Button, ProblemBox } from "../components/basics.js";
 import { Field, focusIn } from "../components/dialog.js";
-import { LOGO } from "../components/icon.js";
+import { Wordmark } from "../components/icon.js";
 import { CodeField, makeSecret, NewSecret, readCode, RecoveryCodes } from "../components/second-factor.js";
+
+const Product = () => html`
+  <div class="product">
+    <${Wordmark} />
+    <p>Virtual machines on a pool of Xen servers.</p>
+    <small>${location.host}</small>
+  </div>
+`;
 
 /**
  * The second step of a login whose password was right. `secret`: the account must first set up its second factor.
@@ -30,8 +38,8 @@ function SecondStep({ name, password, secret, onLogIn, onBack }) {
   };
   return html`
     <main class="login">
+      <${Product} />
       <form onSubmit=${submit} ref=${form}>
-        <img src=${LOGO} alt="" width="44" height="44" />
         ${begun ? html`
           <h1 tabindex="-1" data-focus>Your recovery codes</h1>
           <${RecoveryCodes} account=${name} codes=${begun.recoveryCodes} />
@@ -81,8 +89,8 @@ export function LoginScreen({ session, onLogIn }) {
   const other = way === "password" ? "token" : "password";
   return html`
     <main class="login">
+      <${Product} />
       <form onSubmit=${submit} ref=${form}>
-        <img src=${LOGO} alt="" width="44" height="44" />
         <h1>Log in to the pool</h1>
         ${session.hasEnded && !state.problem && html`
           <p class="note" role="status">

@@ -1,4 +1,4 @@
-// The facts at the top of a machine's page, with the picture of its screen. A click on a figure opens the form that changes it.
+// The facts in the first tab of a machine's page, with the picture of its screen. A click on a figure opens the form that changes it.
 import { html } from "../base/preact.js";
 import { get, part } from "../base/api.js";
 import { hasConsole } from "../base/screen-pictures.js";

@@ -15,9 +15,10 @@ import { EventList } from "../components/events.js";
 import { ExportDialog, Exports } from "../components/export-parts.js";
 import { CreationNotes } from "../components/guest-fields.js";
 import { Icon } from "../components/icon.js";
-import { LoadCard, SmallCharts } from "../components/load.js";
+import { LoadCard } from "../components/load.js";
 import { CloneDialog, ReasonDialog } from "../components/machine-dialogs.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { MachineSwitcher } from "../components/machine-switcher.js";
 import { Notes } from "../components/network-parts.js";
 import { NextStartNotice } from "../components/next-start.js";
 import { RemedyButton } from "../components/remedy.js";
@@ -95,10 +96,8 @@ const LoginHelp = ({ machine }) => html`
   </details>
 `;
 
-/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
-function StatusCard({ machine, detail, view, canAct }) {
-  const command = machine.sshUser && machine.addresses?.length > 0 && `ssh ${machine.sshUser}@${machine.addresses[0]}`;
-  const hasUsage = useSession().features.includes("usage");
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView }} props */
+function State({ machine, detail, view }) {
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const reason = machineReason(machine);
@@ -106,7 +105,7 @@ function StatusCard({ machine, detail, view, canAct }) {
   const send = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
   const cancel = () => attempt("cancel-task", [String(task.id)], send, { isOwnPage: true });
   return html`
-    <section class="card state">
+    <section class="state">
       <div class="now">
         <${MachineStatus} machine=${machine} />
         <p>${asked?.isWaiting ? "The pool has not answered yet." : withRemedy(reason.sentence, reason.remedy)}</p>
@@ -129,12 +128,23 @@ function StatusCard({ machine, detail, view, canAct }) {
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
       <${CreationNotes} machine=${machine} />
       <${Notes} notes=${detail?.notes?.map(({ text }) => text)} />
+    </section>
+  `;
+}
+
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView }} props */
+function OverviewTab({ machine, detail, view }) {
+  // The picture and the links stay while a request waits.
+  const canAct = mayAct(useSession(), "user") && !view.isPast;
+  const command = machine.sshUser && machine.addresses?.[0] && `ssh ${machine.sshUser}@${machine.addresses[0]}`;
+  return html`
+    <${Card}>
       <${Overview} machine=${machine} detail=${detail} view=${view} canAct=${canAct}>
         ${command && html`<${Command} key=${command} command=${command} />`}
         ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
       <//>
-      ${hasUsage && !view.isPast && html`<${SmallCharts} key=${machine.id} machine=${machine} />`}
-    </section>
+    <//>
+    ${!view.isPast && html`<${LoadCard} query=${{ vm: machine.name }} machine=${machine} />`}
   `;
 }
 
@@ -144,8 +154,6 @@ const Events = ({ machine, view }) => html`
     <${EventList} query=${{ object: `vm/${machine.name}` }} version=${view.index} />
   <//>
 `;
-/** @param {{ machine: API.Machine }} props */
-const Load = ({ machine }) => html`<${LoadCard} query=${{ vm: machine.name }} />`;
 
 /** @param {{ shown: string, machine: API.Machine, view: PoolView, onClose: () => void }} props */
 function Dialogs({ shown, machine, view, onClose }) {
@@ -186,13 +194,22 @@ function Dialogs({ shown, machine, view, onClose }) {
 /** @param {{ name: string }} props */
 export function MachineScreen({ name }) {
   const view = usePool();
+  return html`
+    <div class="machine-page"><${MachinePage} name=${name} /></div>
+    <${MachineSwitcher} view=${view} name=${name} />
+  `;
+}
+
+/** @param {{ name: string }} props */
+function MachinePage({ name }) {
+  const view = usePool();
   const session = useSession();
   useRequests();
   const [dialog, setDialog] = useState(/** @type {string} */ (null));
   const machine = view.named("machines", name);
   // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
   // whole document again after each change of the pool.
-  const followsPool = machine?.hasNextStart || ["devices", "configuration"].includes(readRoute().query.get("tab") ?? "devices");
+  const followsPool = machine?.hasNextStart || ["overview", "devices", "configuration"].includes(readRoute().query.get("tab") ?? "overview");
   const { value: read } = useReading(
     async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
     `${name} ${view.isPast} ${machine?.requirements.diskPaths}`,
@@ -238,6 +255,7 @@ export function MachineScreen({ name }) {
   if (hasDisplay(machine, detail)) screens.reverse();
   /** @type {Record<string, [string, Function]>} */
   const tabs = {
+    overview: ["Overview", OverviewTab],
     devices: ["Devices", Devices],
     placement: ["Placement", Placement],
     history: ["History", Events],
@@ -245,7 +263,6 @@ export function MachineScreen({ name }) {
   };
   if (session.features.includes("storage")) tabs.snapshots = ["Snapshots", Snapshots];
   if (session.features.includes("storage")) tabs.backups = ["Backups", MachineBackups];
-  if (session.features.includes("usage")) tabs.load = ["Load", Load];
   return html`
     <p class="crumbs">
       <a href="/ui/vms">Machines</a>
@@ -273,8 +290,8 @@ export function MachineScreen({ name }) {
         <${Menu} label="More actions" items=${menu} />
       `}
     <//>
+    <${State} machine=${machine} detail=${detail} view=${view} />
     <${NextStartNotice} machine=${machine} detail=${detail} canAct=${canAct && !isOff} />
-    <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
     <${Exports} machine=${machine} view=${view} />
     ${dialog === "export" && html`<${ExportDialog} machine=${machine} detail=${detail} view=${view} onClose=${() => setDialog(null)} />`}
     <${Tabs} label=${`About ${name}`} tabs=${tabs} machine=${machine} detail=${detail} view=${view} canAct=${canAct && !isOff} />

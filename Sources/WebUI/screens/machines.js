@@ -17,7 +17,7 @@ import { Rows } from "../components/rows.js";
 
 /** @type {Record<string, [string, (machine: MachineState) => boolean]>} */
 const STATUSES = {
-  running: ["Running", (machine) => machine.status === "Running"],
+  running: ["Running", (machine) => machine.status === "Running" && !machine.waitsForDisks],
   off: ["Off", (machine) => machine.status === "PoweredOff"],
   held: ["Paused, suspended", (machine) => machine.status === "Paused" || machine.status === "Suspended"],
   busy: ["In progress", (machine) => machineStatus(machine).tone === "busy"],

@@ -6,7 +6,7 @@ import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, size } from "../base/words.js";
-import { Concerns, useConcerns } from "../components/attention.js";
+import { AdviceCard, UrgentAlerts, useAlerts } from "../components/alert-list.js";
 import { Button, Card, Empty, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Icon } from "../components/icon.js";
 import { MachineStatus, attemptOn } from "../components/machine-parts.js";
@@ -68,13 +68,13 @@ export function OwnMachinesScreen() {
   const view = usePool();
   useRequests();
   const canAct = mayAct(useSession(), "user") && !view.blockedReason;
-  const { concerns, note } = useConcerns(view);
+  const { summary } = useAlerts();
   const machines = view.list("machines");
   return html`
-    <${Heading} title="Your machines" note=${note}>
+    <${Heading} title="Your machines" note=${summary}>
       ${canAct && html`<a class="button primary" href="/ui/new-machine"><${Icon} name="plus" size=${16} />New machine</a>`}
     <//>
-    <${Concerns} concerns=${concerns} view=${view} />
+    <${UrgentAlerts} />
     <div class="columns wide-first">
       <${Card}
         title=${view.isComplete ? count(machines.length, "machine") : "Machines"}
@@ -86,7 +86,7 @@ export function OwnMachinesScreen() {
           <${Empty} icon="machines" title="No machines yet">The machines of your groups appear here too.<//>
         ` : html`<div class="skeleton"></div>`)}
       <//>
-      <div><${Quotas} view=${view} /></div>
+      <div><${Quotas} view=${view} /><${AdviceCard} /></div>
     </div>
   `;
 }

@@ -28,18 +28,6 @@ declare module "*/parts/preact.js" {
   export function useErrorBoundary(report: (error: unknown) => void): [unknown, () => void];
 }
 
-declare module "*/parts/uplot.js" {
-  export type Series = { label?: string; value?: (chart: uPlot, value: number | null) => string; [option: string]: unknown };
-  type Axis = { values?: (chart: uPlot, ticks: number[]) => string[]; [option: string]: unknown };
-  export class uPlot {
-    constructor(options: { series: Series[]; axes: Axis[]; [option: string]: unknown }, data: number[][], place: HTMLElement);
-    redraw(): void;
-    setData(data: number[][]): void;
-    setSize(size: { width: number; height: number }): void;
-    destroy(): void;
-  }
-}
-
 declare module "*/parts/xterm.js" {
   export class Terminal {
     constructor(options: object);

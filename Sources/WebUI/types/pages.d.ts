@@ -15,7 +15,7 @@ type Action = keyof typeof import("../base/dangers.js").ACTIONS;
 /** The actions that are one POST to a machine. */
 type MachineAction = Action & API.Machine["operations"][number];
 /** The fields that decide how the status of a machine looks. */
-type MachineState = Pick<API.Machine, "status" | "blockedReason" | "unmanagedDomains">;
+type MachineState = Pick<API.Machine, "status" | "blockedReason" | "unmanagedDomains" | "waitsForDisks">;
 type ActionBody = API.StopMachine | API.MigrateMachine;
 type Session = API.BrowserSession & { hasEnded?: boolean };
 

@@ -65,12 +65,12 @@ def other_screens(page, turn):
     page.click(".search")
     yield "search", typed(".palette input", "win2"), has_text("#palette-0", "win2003")
     page.keyboard.press("Escape")
-    visit(f"vms/web{4 * turn:05}", ".card.state")
+    visit(f"vms/web{4 * turn:05}", ".overview")
     yield "requested state", clicked(".heading button", "Start"), "!" + has_text(".state .status", "Off")
     visit("new-machine?from=config", "textarea")
     for memory, text in ((900_000, "No server can start"), (64, "It would start on")):
         yield "explain while typing", typed("textarea", f"name = 'typed'; memory = {memory}"), has_text("main", text)
-    visit("vms/web01", ".card.state")
+    visit("vms/web01", ".overview")
     yield "console text", clicked(".heading a", "Console"), has_text(".xterm-rows", "login:")
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 PAGES = Path(__file__).resolve().parents[3] / "Sources" / "WebUI"
-TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".svg": "image/svg+xml"}
+TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".svg": "image/svg+xml", ".woff2": "font/woff2"}
 META = {"meta": {"index": 1, "master": "xen01", "term": 1}}
 ACCOUNT = {"name": "anna", "role": "administrator", "groups": [], "status": "active", "hasPassword": True, "hasCertificate": False,
            "isYours": True, "seesWholePool": True, "tokenCount": 0}
@@ -97,6 +97,12 @@ class ImaginedPool:
             case ["usage", "machines"]:
                 here = range(64, len(self.lists["machines"]), 64)
                 return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in here]}
+            case ["alerts"]:
+                return {"alerts": [], "ways": [], "mayHandle": True}
+            case ["alerts", "settings"]:
+                return {"mailTo": [], "hasWebhook": False}
+            case ["pool", "room"]:
+                return {"checkedAt": 1, "mayFail": True, "hasRoom": True, "keepsMajority": True, "findings": [], "servers": []}
             case ["backup-status"]:
                 return {"machines": []}
             case ["networks"]:

@@ -47,9 +47,9 @@
     return places.set(element, place).get(element);
   }
 
-  // The libraries lay out a terminal and the inside of a chart. The class `hidden` is for screen readers.
+  // A library lays out the terminal. The class `hidden` is for screen readers.
   const elements = [...document.body.querySelectorAll("*")].filter(
-    (element) => !element.closest(".hidden, .xterm, .u-wrap, svg *, select *") && element.checkVisibility({ visibilityProperty: true }),
+    (element) => !element.closest(".hidden, .xterm, svg *, select *") && element.checkVisibility({ visibilityProperty: true }),
   );
   const texts = elements.flatMap((element) =>
     [...element.childNodes].filter((node) => node.nodeType === Node.TEXT_NODE && node.data.trim() && !isPicture(element)).map((node) => {

@@ -45,5 +45,5 @@ def test_an_alert_appears_is_sent_and_ends(tab, pool, receivers, tmp_path):
 
     pool.run("pool", "certificate", "delete")
     eventually(lambda: ways("no longer so: The organisation's certificate") == {"mail", "webhook"}, seconds=30)
-    expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Over")
+    expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Resolved")
     screen.check()

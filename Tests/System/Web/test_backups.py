@@ -220,7 +220,9 @@ def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
     page.get_by_role("link", name="Never").click()
     page.get_by_role("button", name="Back up now").click()
     send("Back up")
+    page.get_by_role("tab", name="Overview").click()
     expect(page.locator(".overview .facts")).to_contain_text("s ago", timeout=SLOW)
+    page.get_by_role("tab", name="Backups").click()
     choose(page, "Actions for backup", "Restore")
     page.get_by_label("Name of the new machine").fill("copy")
     send("Restore")
@@ -228,6 +230,7 @@ def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
     assert disks(pool, "copy")[0].read_bytes() == DISK
 
     server = machine("ledger")["server"]
+    page.get_by_role("tab", name="Overview").click()
     page.locator(".overview").get_by_role("link", name=server).click()
     page.get_by_role("button", name="Maintenance").click()
     send("Begin, and migrate")

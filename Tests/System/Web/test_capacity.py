@@ -9,7 +9,7 @@ def test_the_first_screen_leads_to_the_failure_of_each_server(tab, pool):
     screen = tab()
     page = screen.open()
 
-    page.get_by_role("link", name="one server may fail").click()
+    page.get_by_role("link", name="Would we survive a failure?").click()
 
     for name in pool.servers:
         expect(page.get_by_role("row").filter(has_text=name).first).to_contain_text("Majority")

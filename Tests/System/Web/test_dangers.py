@@ -190,7 +190,7 @@ vif = [
 """
     pool.run("vm", "create", "--file", "-", text=text)
     screen = tab()
-    page = screen.open("vms/note01")
+    page = screen.open("vms/note01?tab=devices")
     devices = page.locator(".devices li b")
     expect(devices).to_have_text(["xvda", "xvdb", "xvdc", "0: xenbr0"])
     expect(page.get_by_text("note01-old.img")).to_have_count(0)

@@ -94,7 +94,7 @@ def test_unknown_machine(tab, pool, halted):
     expect(page.get_by_text(f"Nobody knows whether {name} runs")).to_be_visible(timeout=30000)
     expect(page.get_by_text("declare it dead")).to_be_visible()
     page.get_by_role("link", name="Pool", exact=True).click()
-    expect(page.get_by_role("heading", name="Needs attention")).to_be_visible()
+    expect(page.locator(".urgent")).to_contain_text(server, timeout=60_000)
     screen.check(isProvoked=True)
 
 

@@ -10,7 +10,7 @@ from test_groups import log_in_by_hand
 from test_screens import findings
 from test_work import open_drawer
 
-IS_CUT_OFF = "(card) => [card, ...card.querySelectorAll('p, h3')].some((part) => part.scrollWidth > part.clientWidth + 1)"
+IS_CUT_OFF = "(card) => [card, ...card.querySelectorAll('p, b')].some((part) => part.scrollWidth > part.clientWidth + 1)"
 
 
 def shown(pool, *arguments):
@@ -39,7 +39,7 @@ def start_on(pool):
         pool.run("vm", "delete", name, "--yes")
 
 
-def test_a_lost_server_is_one_card(tab, pool, start_on, halted):
+def test_a_lost_server_is_one_alert(tab, pool, start_on, halted):
     server = other_server(pool)
     start_on(server, "stranded")
     screen = tab(bypass_csp=True, viewport={"width": 390, "height": 800})
@@ -47,11 +47,11 @@ def test_a_lost_server_is_one_card(tab, pool, start_on, halted):
 
     halted(server)
 
-    card = page.locator(".concern", has_text=server)
+    card = page.locator(".urgent li", has_text=server)
     before = card.get_by_role("link", name=re.compile("^The pool .* before"))
     expect(before).to_be_visible(timeout=60_000)
     expect(card).to_have_count(1)
-    expect(page.locator(".concern", has_text="stranded")).to_have_attribute("data-subject", re.compile("^server/"))
+    expect(page.locator(".urgent li", has_text="stranded")).to_have_attribute("data-subject", re.compile("^server/"))
     assert not card.evaluate(IS_CUT_OFF)
     assert not findings(page)
     card.get_by_role("button", name=re.compile("Fence|Declare dead")).click()
@@ -68,9 +68,8 @@ def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool,
     start_on(server, "clinging")
     screen = tab()
     page = screen.open()
-    card = page.locator(".concern", has_text=server)
-    # Another test may have halted this server. Its alert ends only after a while.
-    eventually(lambda: server not in pool.run("alert", "ls"), 180)
+    failures = open_drawer(page).get_by_label("Failed", exact=True).get_by_role("listitem")
+    card = failures.filter(has_text=f"Evacuate {server}")
 
     def fail():
         for _ in range(20):
@@ -80,17 +79,17 @@ def test_a_failed_maintenance_stays_until_it_is_dismissed_or_repeated(tab, pool,
 
     try:
         fail()
-        expect(card).to_have_attribute("data-subject", re.compile("^task "))
-        expect(page.locator(".concern", has_text="Migrate clinging")).to_have_count(0)
+        expect(card).to_have_count(1)
+        expect(failures.filter(has_text="Migrate clinging")).to_have_count(0)
         card.get_by_role("button", name="Dismiss").click()
         page.reload()
-        # The server is still not empty.
-        expect(card).to_have_attribute("data-subject", re.compile("^server/"))
+        page.wait_for_selector(".connection.live")
+        open_drawer(page)
+        expect(card).to_have_count(0)
 
         fail()
         pool.run("server", "maintenance", "off", server)
-        expect(card).to_have_attribute("data-subject", re.compile("^task "))
-        expect(page.locator(".heading .note")).to_contain_text("attention")
+        expect(card).to_have_count(1)
         pool.run("server", "maintenance", "on", server, "--evacuate")
         expect(card).to_have_count(0)
     finally:

@@ -81,7 +81,7 @@ def test_a_viewer_gets_no_screen(tab, pool):
     screen = tab(storage_state=None)
     assert screen.page.request.post(f"{pool.address}v1/session", data={"name": "onlooker", "password": PASSWORD}).ok
     page = screen.open("vms/win2003")
-    expect(page.locator(".small-chart")).to_have_count(4)
+    expect(page.locator(".chart")).to_have_count(4, timeout=MEASURED)
     expect(page.locator(".screen-picture, .changeable")).to_have_count(0)
     expect(screen.open("vms/win2003/display").get_by_role("status")).to_contain_text("may not")
     screen.check()
@@ -100,7 +100,7 @@ def lively(pool):
 
 def test_the_first_page_has_the_facts_and_each_figure_leads_to_its_field(tab, pool, lively):
     screen = tab()
-    page = screen.open("vms/lively?tab=history")
+    page = screen.open("vms/lively")
     overview = page.locator(".overview")
     fact = lambda name: overview.locator(".facts > div", has=page.get_by_text(name, exact=True)).locator("dd")
     expect(fact("Last backup")).to_have_text("Never")
@@ -114,9 +114,9 @@ def test_the_first_page_has_the_facts_and_each_figure_leads_to_its_field(tab, po
     screen.check()
 
 
-def test_the_small_charts_and_the_list_show_the_real_use(tab):
+def test_the_charts_and_the_list_show_the_real_use(tab):
     screen = tab()
-    page = screen.open("vms/web01?tab=history")
+    page = screen.open("vms/web01")
     # A simulated guest uses an eighth of its CPUs. In the text of a chart, no blank separates the title from the figure.
     for title, text in (("CPU", r"CPU[1-9]\d? % used"), ("Memory", "GiB"), ("Disk", r"\d [kM]B/s read"), ("Network", r"\d [kM]B/s in")):
         expect(page.get_by_role("group", name=f"{title} load")).to_contain_text(re.compile(text), timeout=MEASURED)
@@ -142,16 +142,15 @@ def test_a_chart_shows_only_the_measured_time_in_the_finest_steps(tab, age, peri
         route.fulfill(json=checked("GET /v1/usage", 200, {"times": times} | dict.fromkeys(MEASURES, values) | META))
 
     screen.page.route("**/v1/usage?*", answer)
-    page = screen.open("vms/web01?tab=history")
-    line = page.get_by_role("group", name="CPU load").locator("path")
+    page = screen.open("vms/web01")
+    line = page.get_by_role("group", name="CPU load").locator(".line")
     expect(line).to_have_attribute("d", re.compile("L100.0"))
     lengths.clear()
     with page.expect_response(f"**/v1/usage?*from={asked[-1]}s*"):
         page.get_by_role("button", name=period, exact=True).click()
     expect(line).to_have_attribute("d", re.compile(rf"^M0.0 50.0(L[\d. ]+){{{steps},{steps + 1}}}$"))
     assert lengths[lengths.index(asked[0]):][:len(asked)] == asked
-    page.get_by_role("tab", name="Load").click()
-    expect(page.locator(".charts canvas")).to_have_count(3)
+    expect(page.get_by_role("group", name="CPU load").locator(".scale span")).to_have_text(["100 %", "50 %", "0"])
     expect(page.locator(".charts").get_by_role("button", pressed=True)).to_have_text(period)
     screen.check()
 

@@ -154,7 +154,7 @@ def test_an_address_finds_its_machine(tab, pool, flask):
     page.get_by_label("Network", exact=True).select_option("lab")
     page.get_by_label("Address").fill("10.0.31.77")
     page.get_by_role("button", name="Create").click()
-    expect(page.locator(".state")).to_contain_text("10.0.31.77")
+    expect(page.locator(".overview")).to_contain_text("10.0.31.77")
     mac = shown(pool, "vm", flask)["interfaces"][0]["mac"]
 
     page.get_by_role("navigation").get_by_role("link", name="Machines").click()
@@ -173,7 +173,7 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     pool.run("vm", "create", flask, "--memory", "64M", "--network", "edge", "--start")
     pool.run("network", "firewall", "lab", "--allow", "udp:53")
     screen = tab()
-    page = screen.open(f"vms/{flask}")
+    page = screen.open(f"vms/{flask}?tab=devices")
     network, firewall = card(page, "Network"), card(page, "Firewall")
     network.get_by_role("button", name="Attach").click()
     page.get_by_role("dialog").get_by_label("Network").select_option("lab")
@@ -207,9 +207,7 @@ def test_an_interface_moves_to_another_network(tab, pool, flask):
     pool.run("vm", "create", flask, "--memory", "64M", "--network", "edge", "--start")
     mac = shown(pool, "vm", flask)["interfaces"][0]["mac"]
     screen = tab()
-    page = screen.open(f"vms/{flask}")
-    # The page connects to the display for its picture. That must be over before the machine stops.
-    expect(page.locator(".screen-picture img")).to_be_visible()
+    page = screen.open(f"vms/{flask}?tab=devices")
     page.get_by_role("button", name="Move interface 0").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("must be off")
@@ -225,7 +223,7 @@ def test_an_interface_moves_to_another_network(tab, pool, flask):
 def test_the_cloud_init_settings_of_a_machine(tab, pool, flask):
     pool.run("vm", "create", flask, "--memory", "64M", "--network", "lab")
     screen = tab(bypass_csp=True)
-    page = screen.open(f"vms/{flask}")
+    page = screen.open(f"vms/{flask}?tab=devices")
     settings = card(page, "cloud-init")
     settings.get_by_role("button", name="Set up").click()
     answer(page, "Save", {"User data": USER_DATA})

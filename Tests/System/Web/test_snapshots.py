@@ -95,7 +95,7 @@ def test_a_snapshot_from_its_creation_to_its_deletion(tab, pool, ledger):
 
 def test_a_disk_moves_there_and_back(tab, pool, second, ledger):
     screen = tab()
-    page = screen.open("vms/ledger")
+    page = screen.open("vms/ledger?tab=devices")
     page.get_by_role("button", name="Move", exact=True).click()
     expect(page.get_by_role("dialog")).to_contain_text("ledger cannot start until")
     page.get_by_label("To repository").select_option("second")

@@ -34,7 +34,7 @@ STEPS = {
     "select none": ("document.querySelector('[aria-label=\"Clear the selection\"]').click()", "!document.querySelector('.bulk')"),
     "palette": ("document.querySelector('.search').click()", "document.querySelector('.palette')"),
     "close": ("document.querySelector('.palette').dispatchEvent(new Event('cancel', { cancelable: true }))", "!document.querySelector('.palette')"),
-    "open a machine": ("document.querySelector('[data-row=\"0\"] a').click()", "document.querySelector('.card.state')"),
+    "open a machine": ("document.querySelector('[data-row=\"0\"] a').click()", "document.querySelector('.overview')"),
     "back": ("history.back()", "document.querySelector('[data-row=\"0\"]')"),
     "pool": ("document.querySelector('nav a').click()", "document.querySelector('.pool-picture')"),
     "machines": ("document.querySelector('nav li:nth-child(2) a').click()", "document.querySelector('[data-row=\"0\"]')"),

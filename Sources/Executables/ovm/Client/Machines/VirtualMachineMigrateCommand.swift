@@ -44,7 +44,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if dryRun { return try await showCheck() }
-        try await ClientSession.run(options.client, reason: reason.reason) { client, console in
+        try await ClientSession.runWatchingProtection(options.client, reason: reason.reason) { client, console in
             let order = try await order(client)
             let to = order.server
             let run = MachineOperationRun(options.client, reason, wait, order.machines, verb: "migrate", word: "migrating")
