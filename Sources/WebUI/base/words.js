@@ -131,13 +131,15 @@ const TASK_STATUSES = {
   failed: ["Failed", "error", "bad"],
   cancelled: ["Cancelled", "off", "quiet"],
 };
-/** @type {Record<API.Volume["status"], string[]>} */
+/** @type {Record<API.Volume["status"] | API.Repository["status"], string[]>} */
 const STORAGE_STATUSES = {
   ready: ["Ready", "done", "good"],
   making: ["In progress", "busy", "busy"],
   resizing: ["Growing", "busy", "busy"],
   moving: ["Moving", "busy", "busy"],
   deleting: ["Being deleted", "busy", "busy"],
+  preparing: ["Preparing", "busy", "busy"],
+  unreachable: ["Unreachable", "error", "bad"],
   missing: ["Missing", "error", "bad"],
   failed: ["Failed", "error", "bad"],
 };

@@ -4,8 +4,7 @@ import { get, part } from "../base/api.js";
 import { digits, fullMoment, size } from "../base/words.js";
 import { Button, ProblemBox, useReading } from "./basics.js";
 import { Dialog, Field } from "./dialog.js";
-
-const MOST_FILES = 200;
+import { Table } from "./table.js";
 
 /** @param {number} bytes */
 const sizeOfFile = (bytes) => (bytes < 1048576 ? `${digits(bytes)} B` : size(Math.round(bytes / 1048576)));
@@ -22,20 +21,15 @@ function Folder({ id, path, onOpen }) {
     if (kind === "other") return name;
     return html`<a href=${`/v1/backups/${part(id)}/content?path=${encodeURIComponent(path + name)}`} download aria-label=${`Download ${name}`}>${name}</a>`;
   };
+  /** @type {Column<API.BackupFile>[]} */
+  const columns = [
+    { title: "Name", value: ({ name }) => name, draw: entry },
+    { title: "Size", kind: "number", value: ({ bytes }) => bytes, format: sizeOfFile },
+  ];
   return html`
     ${value.notes.map((note) => html`<p class="note" key=${note}>${note}</p>`)}
     ${value.files.length > 20 && html`<${Field} label="Name" type="search" value=${filter} onInput=${(event) => setFilter(event.target.value)} />`}
-    ${files.length === 0 ? html`<p>There are no files.</p>` : html`
-      <table class="plain">
-        <thead><tr><th>Name</th><th class="number">Size</th></tr></thead>
-        <tbody>
-          ${files.slice(0, MOST_FILES).map((file) => html`
-            <tr><td>${entry(file)}</td><td class="number">${file.bytes === undefined ? "" : sizeOfFile(file.bytes)}</td></tr>
-          `)}
-        </tbody>
-      </table>
-    `}
-    ${files.length > MOST_FILES && html`<p class="note">These are the first ${MOST_FILES} of ${digits(files.length)}.</p>`}
+    <${Table} label="Files" items=${files} columns=${columns} empty="There are no files." />
   `;
 }
 

@@ -3,7 +3,7 @@ import { html, useState } from "../base/preact.js";
 import { get, part, request } from "../base/api.js";
 import { arrival } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, fullMoment, size, taskWord, withRemedy } from "../base/words.js";
+import { count, fullMoment, size, taskWord, withRemedy } from "../base/words.js";
 import { FilesDialog } from "./backup-files.js";
 import { Button, Card, ProblemBox, Progress, Time, useReading } from "./basics.js";
 import { Confirmation, attempt } from "./confirmation.js";
@@ -11,9 +11,7 @@ import { Check, Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { useConfirmation } from "./host-settings.js";
 import { Status } from "./icon.js";
 import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
-
-/** A longer list has a filter. */
-export const MOST_ROWS = 200;
+import { Table } from "./table.js";
 
 /** @type {Record<API.BackupResult["status"] | "unplanned" | "passed", Look>} */
 export const BACKUP_LOOKS = {
@@ -41,6 +39,15 @@ const isOpen = (task) => task.status === "running" || task.status === "waiting";
 /** @param {number} bytes */
 const sizeOfBytes = (bytes) => size(Math.ceil(bytes / 1048576));
 
+/** @type {Column<API.Task>[]} */
+const TASK_COLUMNS = [
+  { id: "name", title: "Task", draw: (task) => `${taskWord(task.kind)} ${task.target}` },
+  {
+    title: "Progress", draw: (task) => html`<${Progress} permille=${task.progress?.permille} label=${taskWord(task.kind)} />`,
+    note: (task) => task.progress?.phase ?? withRemedy(task.cause, task.remedy),
+  },
+];
+
 /**
  * The tasks about backups that have not ended, and the failure of the newest one.
  * @param {{ view: PoolView, target?: string }} props
@@ -61,18 +68,12 @@ export function BackupTasks({ view, target }) {
     />
     ${open.length > 0 && html`
       <${Card} title="Running">
-        <ul class="devices alerts">
-          ${open.map((task) => html`
-            <li key=${task.id}>
-              <div>
-                <b>${taskWord(task.kind)} ${task.target}</b>
-                <span>${task.progress?.phase ?? withRemedy(task.cause, task.remedy)}</span>
-                <${Progress} permille=${task.progress?.permille} label=${`Task ${task.id}`} />
-              </div>
-              ${mayCancel && html`<${Button} kind="small" onClick=${() => cancel(task)}>Cancel<//>`}
-            </li>
-          `)}
-        </ul>
+        <${Table}
+          label="Tasks"
+          items=${open}
+          columns=${TASK_COLUMNS}
+          actions=${(task) => mayCancel && html`<${Button} kind="small" onClick=${() => cancel(task)}>Cancel<//>`}
+        />
       <//>
     `}
   `;
@@ -203,6 +204,19 @@ export function useBackups(view, vm) {
   return useReading(read, `backups ${vm}`, version);
 }
 
+/** @type {Column<API.Backup>[]} */
+const COLUMNS = [
+  {
+    id: "name", title: "Machine", value: ({ vm, name }) => vm ?? name, link: ({ vm }) => vm && `/ui/vms/${part(vm)}?tab=backups`,
+    note: ({ vm, otherPool, kind }) => !vm && (otherPool ? `of pool ${otherPool}` : kind === "disk" ? "disk" : "deleted machine"),
+  },
+  { title: "Time", kind: "time", value: ({ time }) => time, note: ({ consistency }) => consistency && CONSISTENCIES[consistency] },
+  { title: "Status", status: ({ state }) => STATE_LOOKS[state], note: ({ verifiedAt }) => verifiedAt && html`<${Time} at=${verifiedAt} />` },
+  { title: "Plan", value: ({ plan }) => plan ?? "Manual" },
+  { id: "target", title: "Target", value: ({ target }) => target },
+  { title: "Size", kind: "number", value: ({ disks }) => disks.reduce((sum, disk) => sum + disk.bytes, 0), format: sizeOfBytes },
+];
+
 /**
  * The backups of all machines, or of the machine `vm`, the newest first.
  * @param {{ view: PoolView, vm?: string }} props
@@ -211,11 +225,9 @@ export function BackupList({ view, vm }) {
   const session = useSession();
   const canAct = mayAct(session, "user") && !view.blockedReason;
   const { value, problem } = useBackups(view, vm);
-  const [filter, setFilter] = useState("");
   const [dialog, setDialog] = useState(/** @type {{ Shown?: Function, backup?: API.Backup, begun?: API.Restore }} */ (null));
   const all = value?.backups.filter((backup) => backup.kind !== "pool") ?? [];
-  const backups = all.filter((backup) => [backup.name, backup.vm].some((name) => name?.toLowerCase().includes(filter.trim().toLowerCase())));
-  const hasTargets = backups.some((backup) => backup.target);
+  const hasTargets = all.some((backup) => backup.target);
   /** @param {API.Backup} backup @returns {MenuItem[]} */
   const menu = (backup) => [
     ["Restore", "history", () => setDialog({ Shown: RestoreDialog, backup })],
@@ -236,43 +248,14 @@ export function BackupList({ view, vm }) {
         <${ProblemBox} key=${fault.cause} title="Some backups may be missing here" problem=${{ message: fault.cause, remedy: fault.remedy }} />
       `)}
       ${!value && !problem && html`<div class="skeleton"></div>`}
-      ${!vm && all.length > 0 && html`
-        <${Field} label="Machine" type="search" value=${filter} onInput=${(event) => setFilter(event.target.value)} />
-      `}
-      ${backups.length > 0 && html`
-        <table class="plain">
-          <thead>
-            <tr>
-              ${!vm && html`<th>Machine</th>`}
-              <th>Time</th>
-              <th>Plan</th>
-              ${hasTargets && html`<th>Target</th>`}
-              <th class="number">Disks</th>
-              <th><span class="hidden">Actions</span></th>
-            </tr>
-          </thead>
-          <tbody>
-            ${backups.slice(0, MOST_ROWS).map((backup) => html`
-              <tr key=${`${backup.target} ${backup.id}`}>
-                ${!vm && html`
-                  <td>${backup.vm ? html`<a href=${`/ui/vms/${part(backup.vm)}?tab=backups`}>${backup.vm}</a>` : html`<b>${backup.name}</b>`}</td>
-                `}
-                <td>
-                  <${Time} at=${backup.time} />${" "}
-                  ${backup.consistency && html`<span class="badge">${CONSISTENCIES[backup.consistency]}</span>`}${" "}
-                  ${!backup.vm && html`<span class="badge">${backup.otherPool ? `of pool ${backup.otherPool}` : backup.kind === "disk" ? "disk" : "deleted machine"}</span>`}
-                  <div><${Status} status=${STATE_LOOKS[backup.state]} /> ${backup.verifiedAt && html`<${Time} at=${backup.verifiedAt} />`}</div>
-                </td>
-                <td>${backup.plan ?? "by hand"}</td>
-                ${hasTargets && html`<td>${backup.target}</td>`}
-                <td class="number">${sizeOfBytes(backup.disks.reduce((sum, disk) => sum + disk.bytes, 0))}</td>
-                <td><${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} isHidden=${!canAct} /></td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
-      `}
-      ${backups.length > MOST_ROWS && html`<p class="note">These are the newest ${MOST_ROWS} of ${digits(backups.length)}.</p>`}
+      <${Table}
+        label="Backups"
+        items=${all}
+        columns=${COLUMNS.filter(({ id }) => (id !== "name" || !vm) && (id !== "target" || hasTargets))}
+        keyOf=${({ target, id }) => `${target} ${id}`}
+        textOf=${(backup) => [backup.name, backup.vm, backup.plan, backup.id.slice(0, 8)].join(" ")}
+        actions=${(backup) => html`<${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} isHidden=${!canAct} />`}
+      />
       ${dialog?.Shown && html`
         <${dialog.Shown}
           backup=${dialog.backup}

@@ -145,7 +145,7 @@ export function Tabs({ tabs, label, ...rest }) {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step) return;
     const next = ids[(ids.indexOf(chosen) + step + ids.length) % ids.length];
-    setQuery({ tab: next === ids[0] ? "" : next });
+    setQuery({ tab: next === ids[0] ? "" : next, find: "" });
     document.getElementById(`tab-${next}`).focus();
   };
   // On a phone, the chosen tab can be outside the window.
@@ -166,7 +166,7 @@ export function Tabs({ tabs, label, ...rest }) {
           aria-selected=${id === chosen}
           aria-controls="tab-panel"
           tabindex=${id === chosen ? 0 : -1}
-          onClick=${() => setQuery({ tab: id === ids[0] ? "" : id })}>
+          onClick=${() => setQuery({ tab: id === ids[0] ? "" : id, find: "" })}>
           ${tabs[id][0]}
         </button>
       `)}

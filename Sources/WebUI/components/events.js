@@ -1,62 +1,29 @@
 // Who did what, when and why.
-import { Component, html, useContext } from "../base/preact.js";
+import { html, useContext, useMemo } from "../base/preact.js";
 import { get } from "../base/api.js";
 import { PoolContext } from "../base/pool.js";
 import { principalName, withRemedy } from "../base/words.js";
 import { Empty, ProblemBox, Time, useReading } from "./basics.js";
 import { Icon } from "./icon.js";
+import { Table } from "./table.js";
 
-/** @type {Record<string, string>} */
-const ICONS = {
-  vm: "machines",
-  server: "servers",
-  pool: "pool",
-  rule: "migrate",
-  account: "account",
-  group: "people",
-  token: "lock",
-  task: "tasks",
-};
 const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 
 /** @param {API.Event} event */
 const isBad = (event) => BAD.test(event.kind) || (event.code === "machine-has-status" && event.arguments?.status === "Error");
 
-/**
- * The pool stores a rename under both names, because people search for either of them.
- * @param {API.Event} event @param {API.Event | undefined} last
- */
-const isRepetition = (event, last) => event.index === last?.index && event.kind === last.kind && event.message === last.message;
-
-/**
- * An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time.
- * @extends {Component<{ event: API.Event, today: string }>}
- */
-class EventRow extends Component {
-  /** @param {EventRow["props"]} props */
-  shouldComponentUpdate({ event, today }) {
-    return event.message !== this.props.event.message || today !== this.props.today;
-  }
-
-  /** @param {EventRow["props"]} props */
-  render({ event }) {
-    return html`
-      <li class=${isBad(event) ? "bad" : ""}>
-        <${Icon} name=${ICONS[event.target.split(" ")[0]] ?? "pool"} size=${16} />
-        <div>
-          <p>${withRemedy(event.message, event.remedy)}</p>
-          <small>
-            <b>${principalName(event.principal)}</b> · <${Time} at=${event.time} />
-            ${event.reason && html`· “${event.reason}”`}
-          </small>
-        </div>
-        <a class="at" href=${`?at=${event.index}`} title="Show the pool at this moment">
-          ${event.index}
-        </a>
-      </li>
-    `;
-  }
-}
+/** @type {Column<API.Event>[]} */
+const COLUMNS = [
+  {
+    title: "Event", note: ({ reason }) => reason && `“${reason}”`,
+    draw: (event) => html`<p>${isBad(event) && html`<span class="bad"><${Icon} name="error" size=${16} /> </span>`}${withRemedy(event.message, event.remedy)}</p>`,
+  },
+  { title: "By", value: ({ principal }) => principalName(principal) },
+  {
+    title: "Time", kind: "time", value: ({ index }) => index,
+    draw: ({ index, time }) => html`<a class="at" href=${`?at=${index}`} title="Show the pool at this moment"><${Time} at=${time} /></a>`,
+  },
+];
 
 /**
  * At an earlier moment, the list ends with the events of that entry.
@@ -71,21 +38,23 @@ export function EventList({ query = {}, version, limit = 200 }) {
     JSON.stringify(wanted),
     version,
   );
+  // A busy pool draws ten times in a second, but an event never changes. Only midnight adds the date to its time.
+  const table = useMemo(() => html`
+    <div class="events">
+      <${Table}
+        label="Log"
+        items=${value?.events.filter((event) => !view.isPast || event.index <= view.index).reverse()}
+        columns=${COLUMNS}
+        keyOf=${({ index, ordinal }) => `${index}.${ordinal}`}
+        empty=${html`
+          <${Empty} icon="history" title="No events">
+            ${"text" in query ? "No stored event has all these words." : "Nothing of this kind is stored."}
+          <//>
+        `}
+      />
+    </div>
+  `, [value, view.isPast && view.index, new Date().toDateString()]);
   // The events of an earlier search must not look like the answer to a refused one.
   if (!value || problem?.status === 400) return problem ? html`<${ProblemBox} problem=${problem} />` : html`<div class="skeleton"></div>`;
-  const events = value.events.filter((event, at, all) => (!view.isPast || event.index <= view.index) && !isRepetition(event, all[at - 1]));
-  if (!events.length)
-    return html`
-      <${Empty} icon="history" title="No events">
-        ${"text" in query ? "No stored event has all these words." : "Nothing of this kind is stored."}
-      <//>
-    `;
-  const today = new Date().toDateString();
-  return html`
-    <ol class="events">
-      ${events.reverse().map((event) => html`
-        <${EventRow} key=${`${event.index}.${event.ordinal}`} event=${event} today=${today} />
-      `)}
-    </ol>
-  `;
+  return table;
 }

@@ -4,10 +4,10 @@ import { part, request } from "../base/api.js";
 import { arrival } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { size, storageStatus, withRemedy } from "../base/words.js";
-import { Button, Card, IconButton, ProblemBox, Progress, Time } from "./basics.js";
+import { Button, Card, IconButton, ProblemBox, Progress } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Check, Field, FormDialog } from "./dialog.js";
-import { Icon, Status } from "./icon.js";
+import { Table } from "./table.js";
 
 const FORMATS = [
   ["ova", "OVA", "One file with the disks and the hardware, for VMware, VirtualBox, Proxmox and others."],
@@ -71,37 +71,41 @@ export function Exports({ view, machine }) {
   const remove = ({ name }) => attempt("delete-export", [name], () => request("DELETE", `/volumes/${part(name)}`));
   /** @param {number} id */
   const cancel = (id) => attempt("cancel-task", [String(id)], () => request("DELETE", `/tasks/${part(id)}`));
+  /** @param {API.Volume} file */
+  const taskOf = (file) => (file.status === "making" ? view.tasks.get(file.export?.task ?? 0) : undefined);
+  /** @param {API.Volume} file */
+  const progress = (file) => {
+    const task = taskOf(file);
+    if (!task) return file.cause;
+    const bar = html`<${Progress} permille=${task.progress?.permille} label=${`Export of ${file.name}`} />`;
+    return [task.progress?.phase ?? withRemedy(task.cause, task.remedy), bar];
+  };
+  /** @type {Column<API.Volume>[]} */
+  const columns = [
+    { id: "name", title: "Name", value: ({ name }) => name, note: ({ sha256 }) => sha256 && `SHA-256 ${sha256}` },
+    { title: "Status", status: ({ status }) => storageStatus(status), note: progress },
+    { title: "Time", kind: "time", value: (file) => file.export?.time },
+    { title: "Size", kind: "number", value: ({ sizeMiB }) => sizeMiB || undefined, format: size },
+    { title: "Repository", value: ({ repository }) => repository },
+  ];
   return html`
     <${Card} title="Exports">
       <${ProblemBox} title="The last export failed" problem=${failure} />
       ${files.length > 0 && html`<p class="note">An export uses space in its repository until you delete it. It expires after 7 days, unless its machine is gone.</p>`}
-      <ul class="devices alerts">
-        ${files.map((file) => {
-          const task = file.status === "making" ? view.tasks.get(file.export.task) : undefined;
-          return html`
-            <li key=${file.id}>
-              <${Icon} name="download" />
-              <div>
-                <b>${file.name}</b>
-                <span><${Time} at=${file.export.time} />${file.sizeMiB > 0 && ` · ${size(file.sizeMiB)}`} · ${file.repository}</span>
-                ${file.sha256 && html`<span class="key">SHA-256 ${file.sha256}</span>`}
-                ${task && html`
-                  <span>${task.progress?.phase ?? withRemedy(task.cause, task.remedy)}</span>
-                  <${Progress} permille=${task.progress?.permille} label=${`Export of ${file.name}`} />
-                `}
-              </div>
-              <${Status} status=${storageStatus(file.status)} note=${file.cause} />
-              ${mayUse && file.status === "ready" && html`
-                <a class="button small" href=${`/v1/volumes/${part(file.name)}/content`} download aria-label=${`Download ${file.name}`}>Download</a>
-              `}
-              ${mayUse && !view.blockedReason && task && html`<${Button} kind="small" onClick=${() => cancel(task.id)}>Cancel<//>`}
-              ${mayUse && !view.blockedReason && !file.task && html`
-                <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => remove(file)} />
-              `}
-            </li>
-          `;
-        })}
-      </ul>
+      <${Table}
+        label="Exports"
+        items=${files}
+        columns=${columns}
+        actions=${(file) => html`
+          ${mayUse && file.status === "ready" && html`
+            <a class="button small" href=${`/v1/volumes/${part(file.name)}/content`} download aria-label=${`Download ${file.name}`}>Download</a>
+          `}
+          ${mayUse && !view.blockedReason && taskOf(file) && html`<${Button} kind="small" onClick=${() => cancel(file.export.task)}>Cancel<//>`}
+          ${mayUse && !view.blockedReason && !file.task && html`
+            <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => remove(file)} />
+          `}
+        `}
+      />
     <//>
   `;
 }

@@ -11,20 +11,19 @@ import { MachineStatus, QuickAction } from "./machine-parts.js";
 const KEY = "ovm.columns";
 /** @typedef {Column<API.Machine>} MachineColumn */
 
-const nothing = () => html`<span class="none">–</span>`;
 /** @param {string} [text] */
-const words = (text) => (text ? html`<span title=${text}>${text}</span>` : nothing());
+const words = (text) => (text ? html`<span title=${text}>${text}</span>` : undefined);
 
 /** @param {API.Machine} machine */
 function drawTags({ tags = {} }) {
   const all = Object.entries(tags).map(([key, value]) => (value ? `${key}=${value}` : key));
-  if (!all.length) return nothing();
+  if (!all.length) return undefined;
   return html`<span title=${all.join(", ")}>${all.slice(0, 4).map((tag) => html`<span class="label">${tag}</span>`)}</span>`;
 }
 
 /** @param {number} [share] */
 const drawShare = (share) =>
-  share === undefined ? nothing() : html`
+  share === undefined ? undefined : html`
     <span class="use" title="The average of the last 10 minutes">
       <span class="share"><i style=${{ width: `${100 * share}%` }}></i></span>
       ${`${Math.round(100 * share)} %`}
@@ -43,11 +42,11 @@ export const machineColumns = ({ shareOf, isPast }) => [
   },
   { id: "status", title: "Status", width: [90, 1.4], sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
   {
-    id: "address", title: "Address", width: [124, 1.3], rank: 1,
+    id: "address", title: "Address", width: [124, 1.3], rank: 1, isOnPhone: true,
     draw: ({ addresses }) =>
       addresses?.length
         ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
-        : nothing(),
+        : undefined,
   },
   { id: "server", title: "Server", width: [64, 0.8], rank: 2, sort: true, draw: (machine) => words(machine.server) },
   { id: "cpu", title: "CPU use", width: [78], rank: 3, sort: true, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },
@@ -59,7 +58,7 @@ export const machineColumns = ({ shareOf, isPast }) => [
   {
     id: "uptime", title: "Uptime", width: [68], rank: 6, sort: true, kind: "number",
     draw: (machine) =>
-      machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : nothing(),
+      machine.bootedAt && hasConsole(machine) && !isPast ? duration(Date.now() - Date.parse(machine.bootedAt)) : undefined,
   },
   { id: "owner", title: "Group or owner", width: [112, 1.1], rank: 7, sort: true, draw: ({ group, owner }) => words(group ?? owner) },
   { id: "tags", title: "Tags", width: [90, 1.6], rank: 8, draw: drawTags },
@@ -71,7 +70,7 @@ export const machineColumns = ({ shareOf, isPast }) => [
  */
 export const actionColumn = (blockedReason) => ({
   id: "action",
-  title: html`<span class="hidden">Action</span>`,
+  title: "Action",
   width: [138],
   kind: "action",
   draw: (machine, tabindex) => {

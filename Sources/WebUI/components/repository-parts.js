@@ -3,13 +3,14 @@ import { html, useEffect, useState } from "../base/preact.js";
 import { Problem, get, getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, moment, size } from "../base/words.js";
+import { count, size } from "../base/words.js";
 import { Button, ProblemBox } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { useConfirmation } from "./host-settings.js";
 import { networkOption, useNetworks } from "./network-parts.js";
 import { GroupField } from "./owner-fields.js";
+import { PAGE_ROWS, Table } from "./table.js";
 
 /**
  * Loads a document when a dialog opens. Returns it, the problem, and functions that set them.
@@ -33,6 +34,13 @@ function useLoaded(repository, load, question) {
   return { found, problem, setFound, setProblem };
 }
 
+/** @type {Column<API.DeletedVolume>[]} */
+const BIN_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Deleted", kind: "time", value: ({ deletedAt }) => deletedAt },
+  { title: "Size", kind: "number", value: ({ bytes }) => Math.ceil(bytes / 1048576), format: size },
+];
+
 /** @param {{ repository: API.Repository, onClose: () => void }} props */
 function BinDialog({ repository, onClose }) {
   const { found, problem, setProblem } = useLoaded(repository, () => get(`/repositories/${part(repository.name)}/bin`));
@@ -48,25 +56,29 @@ function BinDialog({ repository, onClose }) {
   };
   return html`
     <${Dialog} title=${`Bin of ${repository.name}`} onClose=${onClose}>
-      <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
-      ${found && html`
-        <p>${count(found.volumes.length, "deleted file")}. Each stays for a day.</p>
-        <ul class="devices">
-          ${found.volumes.map((volume) => html`
-            <li key=${volume.entry}>
-              <div>
-                <b>${volume.name}</b>
-                <span>${size(Math.ceil(volume.bytes / 1048576))}, deleted ${moment(volume.deletedAt)}</span>
-              </div>
-              <${Button} kind="small" onClick=${() => restore(volume)}>Restore<//>
-            </li>
-          `)}
-        </ul>
-        ${found.volumes.length > 0 && html`<${Button} onClick=${empty}>Empty the bin<//>`}
-      `}
+      <div class="fields">
+        <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
+        ${found && html`
+          <p>${count(found.volumes.length, "deleted file")}. Each stays for a day.</p>
+          <${Table}
+            label="Deleted files"
+            items=${found.volumes}
+            columns=${BIN_COLUMNS}
+            keyOf=${({ entry }) => entry}
+            actions=${(volume) => html`<${Button} kind="small" onClick=${() => restore(volume)}>Restore<//>`}
+          />
+          ${found.volumes.length > 0 && html`<${Button} onClick=${empty}>Empty the bin<//>`}
+        `}
+      </div>
     <//>
   `;
 }
+
+/** @type {Column<API.AdoptedObject>[]} */
+const ADOPTION_COLUMNS = [
+  { id: "name", title: "Name", draw: ({ name, source }) => name ?? source, note: ({ notes }) => notes },
+  { title: "Type", draw: ({ kind, status }) => `${kind === "vm" ? "machine" : kind}${status === "left-out" ? ", left out" : ""}` },
+];
 
 /** @param {{ repository: API.Repository, onClose: () => void }} props */
 function AdoptionDialog({ repository, onClose }) {
@@ -87,7 +99,7 @@ function AdoptionDialog({ repository, onClose }) {
   // A long list is cut, so the objects that need attention come first.
   const lacking = found?.objects.filter((object) => object.status !== "present") ?? [];
   const shown = [...lacking.filter(isLeftOut), ...lacking.filter((object) => !isLeftOut(object))];
-  useEffect(() => offer(shown.slice(0, 100).map((object) => object.confirmation)), [found]);
+  useEffect(() => offer(shown.slice(0, PAGE_ROWS).map((object) => object.confirmation)), [found]);
   const adopt = async () => {
     // One request adopts only some objects.
     let [before, answer] = [Infinity, await ask(false)];
@@ -118,23 +130,12 @@ function AdoptionDialog({ repository, onClose }) {
           help=${`Used by ${bridge.usedBy.slice(0, 5).join(", ")}${bridge.usedBy.length > 5 ? " and others" : ""}.`}
         />
       `)}
-      <ul class="devices">
-        ${shown.slice(0, 100).map((object) => html`
-          <li key=${object.source}>
-            <div>
-              <b>${object.name ?? object.source}</b>
-              <span>${object.kind}${isLeftOut(object) && ", left out"}. ${object.notes.join(" ")}</span>
-            </div>
-          </li>
-        `)}
-      </ul>
-      ${shown.length > 100 && html`<p>The list shows 100 of ${shown.length} objects.</p>`}
+      <${Table} label="Objects" items=${shown} columns=${ADOPTION_COLUMNS} keyOf=${({ source }) => source} />
       ${box}
     <//>
   `;
 }
 
-const MOST_FINDINGS = 100;
 /** A volume with another status has no file yet, or loses it just now. */
 const WITH_FILE = ["ready", "resizing", "moving", "missing"];
 
@@ -147,6 +148,12 @@ function faultOf({ volume, expectedMiB, note = "own", machines }) {
   if (expectedMiB !== undefined) return `Its size differs from that of ${volume}, which should have ${size(expectedMiB)}.`;
   return note === "own" ? undefined : `The pool did not make this file for ${volume}.`;
 }
+
+/** @type {Column<{ name: string, fault?: string }>[]} */
+const FINDING_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Finding", value: ({ fault }) => fault },
+];
 
 /** @param {{ repository: API.Repository, onClose: () => void }} props */
 function CheckDialog({ repository, onClose }) {
@@ -179,17 +186,14 @@ function CheckDialog({ repository, onClose }) {
           <p role="status">
             ${count(found.files.length, "file")} checked. ${findings.length ? `${count(findings.length, "finding")}:` : "All is in order."}
           </p>
-          <ul class="devices">
-            ${findings.slice(0, MOST_FINDINGS).map(({ name, fault, isFile }) => html`
-              <li key=${name}>
-                <div><b>${name}</b><span>${fault}</span></div>
-                ${isFile && mayAdopt && html`
-                  <${Button} kind="small" aria-label=${`Adopt ${name}`} onClick=${() => adopt(name).catch(setProblem)}>Adopt<//>
-                `}
-              </li>
-            `)}
-          </ul>
-          ${findings.length > MOST_FINDINGS && html`<p>The list shows the first ${MOST_FINDINGS}.</p>`}
+          <${Table}
+            label="Findings"
+            items=${findings}
+            columns=${FINDING_COLUMNS}
+            actions=${({ name, isFile }) => isFile && mayAdopt && html`
+              <${Button} kind="small" aria-label=${`Adopt ${name}`} onClick=${() => adopt(name).catch(setProblem)}>Adopt<//>
+            `}
+          />
         ` : !problem && html`<div class="skeleton"></div>`}
       </div>
     <//>

@@ -4,10 +4,10 @@ import { listOf, without } from "../base/addresses.js";
 import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { count } from "../base/words.js";
-import { Button, Card, Empty, ProblemBox, Time, useReading } from "../components/basics.js";
+import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, ifChanged } from "../components/dialog.js";
-import { Icon } from "../components/icon.js";
+import { Table } from "../components/table.js";
 
 const DAYS = /** @type {const} */ (["mon", "tue", "wed", "thu", "fri", "sat", "sun"]);
 const COUNTS = /** @type {const} */ (["last", "daily", "weekly", "monthly"]);
@@ -17,15 +17,9 @@ const HOURS = [24, 12, 8, 6, 4, 3, 2, 1].map((hours) => [String(hours), hours ==
 const capital = (word) => word[0].toUpperCase() + word.slice(1);
 
 /** @param {API.BackupPlan} plan */
-function describe({ all, tags, groups, vms, machines, targets, at, everyHours, days, timeZone, keep, freeze, test }) {
-  const when = `${everyHours === 24 ? "At" : `Every ${count(everyHours, "hour")} from`} ${at} (${timeZone})`;
-  const kept = COUNTS.filter((kind) => keep[kind]).map((kind) => `${keep[kind]} ${kind}`).join(", ");
+function selection({ all, tags, groups, vms }) {
   const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, vms.join(", ")].filter(Boolean);
-  return [
-    `${all ? "All machines" : lists.join("; ") || "No selection"}: ${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
-    [days.length < 7 ? `${when} on ${days.map(capital).join(", ")}` : when, `keeps ${kept}`, freeze && "freezes guests", test && "tests each week"]
-      .filter(Boolean).join(" · "),
-  ];
+  return all ? "All machines" : lists.join("; ") || "No selection";
 }
 
 /** @param {{ plan?: API.BackupPlan, targets: string[], onClose: () => void }} props */
@@ -85,6 +79,7 @@ function PlanDialog({ plan, targets, onClose }) {
         <legend>Days</legend>
         ${DAYS.map((day) => html`<${Check} key=${day} name="days" value=${day} label=${capital(day)} checked=${plan?.days.includes(day) ?? true} />`)}
       </fieldset>
+      <b>Retention</b>
       <div class="side-by-side">
         ${COUNTS.map((kind) => html`<${Field} key=${kind} label=${`Keep ${kind}`} name=${kind} type="number" min="0" value=${keep[kind] ?? 0} />`)}
       </div>
@@ -115,6 +110,22 @@ function PlanDialog({ plan, targets, onClose }) {
   `;
 }
 
+/** @type {Column<API.BackupPlan>[]} */
+const COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, note: ({ freeze, test }) => [freeze && "Freezes guests", test && "Weekly restore test"] },
+  {
+    title: "Status", note: ({ due }) => due > 0 && `${count(due, "backup")} to go`,
+    status: ({ isOn }) => (isOn ? { word: "Enabled", symbol: "done", tone: "good" } : { word: "Disabled", symbol: "off", tone: "quiet" }),
+  },
+  { title: "Machines", value: selection, note: ({ machines, targets }) => `${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}` },
+  {
+    title: "Schedule", note: ({ days }) => days.length < 7 && days.map(capital).join(", "),
+    value: ({ everyHours, at, timeZone }) => `${everyHours === 24 ? "At" : `Every ${count(everyHours, "hour")} from`} ${at} (${timeZone})`,
+  },
+  { title: "Retention", draw: ({ keep }) => COUNTS.filter((kind) => keep[kind]).map((kind) => `${keep[kind]} ${kind}`).join(", ") },
+  { title: "Next run", kind: "time", value: ({ nextRunAt }) => nextRunAt },
+];
+
 /** @param {{ view: PoolView, isAdministrator: boolean, canAct: boolean }} props */
 export function Plans({ view, isAdministrator, canAct }) {
   const [dialog, setDialog] = useState(/** @type {{ plan?: API.BackupPlan }} */ (null));
@@ -141,21 +152,14 @@ export function Plans({ view, isAdministrator, canAct }) {
     <${Card} title="Plans" actions=${canAct && value?.targets.length > 0 && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>New plan<//>`}>
       <${ProblemBox} problem=${refusal ?? problem} onDismiss=${refusal && (() => setRefusal(null))} />
       ${!value && !problem && html`<div class="skeleton"></div>`}
-      ${value?.plans.length === 0 && html`<${Empty} icon="backup" title="No plans">${isAdministrator ? advice : "An administrator can add one."}<//>`}
-      <ul class="devices alerts">
-        ${value?.plans.map((plan) => html`
-          <li key=${plan.name}>
-            <${Icon} name="clock" />
-            <div>
-              <b>${plan.name} ${!plan.isOn && html`<span class="badge">off</span>`}</b>
-              ${describe(plan).map((line) => html`<span key=${line}>${line}</span>`)}
-              ${plan.due > 0 && html`<span>${count(plan.due, "backup")} to go in this run</span>`}
-              ${plan.nextRunAt && html`<span>Next run: <${Time} at=${plan.nextRunAt} /></span>`}
-            </div>
-            <${Menu} label=${`Actions for ${plan.name}`} items=${menu(plan)} isHidden=${!canAct} />
-          </li>
-        `)}
-      </ul>
+      <${Table}
+        label="Plans"
+        items=${value?.plans}
+        columns=${COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(plan) => html`<${Menu} label=${`Actions for ${plan.name}`} items=${menu(plan)} isHidden=${!canAct} />`}
+        empty=${html`<${Empty} icon="backup" title="No plans">${isAdministrator ? advice : "An administrator can add one."}<//>`}
+      />
       ${dialog && html`<${PlanDialog} plan=${dialog.plan} targets=${value.targets} onClose=${() => setDialog(null)} />`}
     <//>
   `;

@@ -4,13 +4,13 @@ import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { makeToken } from "../base/secrets.js";
 import { count, fullMoment, withRemedy } from "../base/words.js";
-import { BACKUP_LOOKS, MOST_ROWS } from "../components/backup-parts.js";
-import { Button, Card, Empty, ProblemBox, Progress, Time, useReading } from "../components/basics.js";
+import { BACKUP_LOOKS } from "../components/backup-parts.js";
+import { Button, Card, Empty, ProblemBox, Progress, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, ifChanged } from "../components/dialog.js";
 import { useConfirmation } from "../components/host-settings.js";
-import { Icon, Status } from "../components/icon.js";
 import { RepositoryField } from "../components/owner-fields.js";
+import { PAGE_ROWS, Table } from "../components/table.js";
 
 const ADDRESSES = "A folder that all servers see, such as /mnt/backup. Or sftp://USER@HOST/FOLDER, or s3:https://HOST/BUCKET.";
 const CREDENTIALS = /** @type {const} */ (["accessKeyID", "secretAccessKey", "region", "caCertificate", "privateKey"]);
@@ -189,6 +189,15 @@ const OBJECT_LOOKS = {
   present: { word: "Already here", symbol: "done", tone: "quiet" },
 };
 
+/** @type {Column<API.RestoredObject & { isBusy?: boolean }>[]} */
+const OBJECT_COLUMNS = [
+  {
+    id: "name", title: "Object", draw: ({ kind, name }) => `${kind === "vm" ? "machine" : kind} ${name}`,
+    note: ({ savedAt, notes }) => [savedAt && `Backup from ${fullMoment(savedAt)}`, ...notes],
+  },
+  { title: "Status", sort: false, status: ({ isBusy, status }) => (isBusy ? BACKUP_LOOKS.running : OBJECT_LOOKS[status]) },
+];
+
 /**
  * Shows first what the target has. Only the second answer changes the pool.
  * @param {AboutTarget} props
@@ -214,7 +223,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
       });
       objects.push(...answer.objects);
       // The list shows the failures first, and only so many.
-      offer(objects.filter((object) => object.status === "failed").slice(0, MOST_ROWS).map((object) => object.confirmation));
+      offer(objects.filter((object) => object.status === "failed").slice(0, PAGE_ROWS).map((object) => object.confirmation));
       setReport({ ...answer, objects, isDryRun, choice });
       position = { backup: answer.backup, next: answer.next };
     } while (position.next !== undefined);
@@ -243,24 +252,31 @@ function PoolRestoreDialog({ target, view, onClose }) {
           ${report.pool ? `Pool ${report.pool}, with its description from ${fullMoment(report.savedAt)}` : "Only backups of machines"}: ${count(report.total, "object")}.
         </p>
         ${!isComplete && html`<${Progress} permille=${(1000 * objects.length) / report.total} label="Restore" />`}
-        <ul class="devices alerts">
-          ${objects.slice(0, MOST_ROWS).map((object) => html`
-            <li key=${`${object.kind} ${object.name}`}>
-              <div>
-                <b>${object.kind === "vm" ? "machine" : object.kind} ${object.name}</b>
-                ${object.savedAt && html`<span>Backup from ${fullMoment(object.savedAt)}</span>`}
-                ${object.notes.map((note) => html`<span key=${note}>${note}</span>`)}
-              </div>
-              <${Status} status=${"isBusy" in object && object.isBusy ? BACKUP_LOOKS.running : OBJECT_LOOKS[object.status]} />
-            </li>
-          `)}
-        </ul>
-        ${objects.length > MOST_ROWS && html`<p class="note">These are the first ${MOST_ROWS}. Failures come first.</p>`}
+        <${Table} label="Objects" items=${objects} columns=${OBJECT_COLUMNS} keyOf=${({ kind, name }) => `${kind} ${name}`} />
         ${report.isDryRun && box}
       `}
     <//>
   `;
 }
+
+/** @param {API.BackupTarget} target @returns {Look} */
+function targetStatus({ fault, warnings, checkedAt }) {
+  if (fault) return BACKUP_LOOKS.failed;
+  if (warnings?.length) return { word: "Warning", symbol: "error", tone: "warn" };
+  return checkedAt ? BACKUP_LOOKS.good : { word: "Not checked yet", symbol: "clock", tone: "quiet" };
+}
+
+/** @type {Column<API.BackupTarget>[]} */
+const COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Status", status: targetStatus, note: ({ fault, warnings = [] }) => [fault, ...warnings].map((one) => withRemedy(one?.cause, one?.remedy)) },
+  {
+    title: "Location", value: ({ address }) => address,
+    note: ({ readOnly, objectLockDays: days, hostKeys }) => [readOnly && "Read-only", days && `Object lock for ${count(days, "day")}`, ...hostKeys],
+  },
+  { title: "Plans", value: ({ plans }) => plans.join(", ") || "No plan uses it" },
+  { title: "Last check", kind: "time", value: ({ checkedAt }) => checkedAt },
+];
 
 /** @param {{ view: PoolView, canAct: boolean }} props */
 export function Targets({ view, canAct }) {
@@ -278,27 +294,14 @@ export function Targets({ view, canAct }) {
     <${Card} title="Targets" actions=${canAct && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({ Shown: AddDialog })}>Add a target<//>`}>
       <${ProblemBox} problem=${problem} />
       ${!targets && !problem && html`<div class="skeleton"></div>`}
-      ${targets?.length === 0 && html`<${Empty} icon="backup" title="No targets">A target stores the backups: a folder, an SFTP server or an S3 bucket.<//>`}
-      <ul class="devices alerts">
-        ${targets?.map((target) => html`
-          <li key=${target.name}>
-            <${Icon} name="backup" />
-            <div>
-              <b>${target.name}</b>
-              <span>${target.address}${target.readOnly && " · read-only"}${target.objectLockDays > 0 && ` · object lock for ${count(target.objectLockDays, "day")}`}</span>
-              <span>
-                ${target.plans.length ? `Plans: ${target.plans.join(", ")}` : "No plan uses it"} ·${" "}
-                ${target.checkedAt ? html`last check: <${Time} at=${target.checkedAt} />` : "not checked yet"}
-              </span>
-              ${target.warnings?.map(({ cause, remedy }) => html`<span key=${cause}>Warning: ${withRemedy(cause, remedy)}</span>`)}
-              ${target.hostKeys.map((key) => html`<span key=${key} class="key">${key}</span>`)}
-              ${target.fault && html`<span>${withRemedy(target.fault.cause, target.fault.remedy)}</span>`}
-            </div>
-            ${target.fault && html`<${Status} status=${BACKUP_LOOKS.failed} />`}
-            <${Menu} label=${`Actions for ${target.name}`} items=${menu(target)} isHidden=${!canAct} />
-          </li>
-        `)}
-      </ul>
+      <${Table}
+        label="Targets"
+        items=${targets}
+        columns=${COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(target) => html`<${Menu} label=${`Actions for ${target.name}`} items=${menu(target)} isHidden=${!canAct} />`}
+        empty=${html`<${Empty} icon="backup" title="No targets">A target stores the backups: a folder, an SFTP server or an S3 bucket.<//>`}
+      />
       ${dialog && html`<${dialog.Shown} target=${dialog.target} view=${view} onClose=${() => setDialog(null)} />`}
     <//>
   `;

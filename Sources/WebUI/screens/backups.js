@@ -1,13 +1,12 @@
 // Backups: which machines are safe, the backups themselves, their plans and their targets.
-import { html, useState } from "../base/preact.js";
+import { html } from "../base/preact.js";
 import { getAll, part } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, withRemedy } from "../base/words.js";
-import { BACKUP_LOOKS, BackupList, BackupTasks, MOST_ROWS } from "../components/backup-parts.js";
-import { Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
-import { Field } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
+import { count, withRemedy } from "../base/words.js";
+import { BACKUP_LOOKS, BackupList, BackupTasks } from "../components/backup-parts.js";
+import { Card, Empty, Heading, ProblemBox, Tabs, useReading } from "../components/basics.js";
+import { Table } from "../components/table.js";
 import { Plans } from "./backup-plans.js";
 import { Targets } from "./backup-targets.js";
 
@@ -22,9 +21,20 @@ function worstOf({ hasPlan, results }) {
   return ORDER.find((word) => words.includes(word)) ?? "none";
 }
 
+/** @type {Column<API.BackupStatus & { worst: keyof typeof BACKUP_LOOKS, test?: { passed: boolean, cause?: string } }>[]} */
+const COLUMNS = [
+  { id: "name", title: "Machine", value: ({ vm }) => vm, link: ({ vm }) => `/ui/vms/${part(vm)}?tab=backups` },
+  {
+    title: "Status", status: ({ worst }) => BACKUP_LOOKS[worst],
+    note: ({ results }) => results.map(({ fault }) => withRemedy(fault?.cause, fault?.remedy)).find(Boolean),
+  },
+  { title: "Last good backup", kind: "time", value: ({ results }) => results.map(({ time }) => time).filter(Boolean).sort().pop() },
+  { title: "Plans", value: ({ results }) => [...new Set(results.flatMap(({ plans }) => plans))].join(", ") },
+  { title: "Restore test", status: ({ test }) => test && BACKUP_LOOKS[test.passed ? "passed" : "failed"], note: ({ test }) => test?.cause },
+];
+
 /** @param {{ view: PoolView }} props */
 function Machines({ view }) {
-  const [filter, setFilter] = useState("");
   const read = async () => {
     const [statuses, tests] = await Promise.all([
       getAll("/backup-status", "machines", { consistency: "stale" }),
@@ -36,39 +46,18 @@ function Machines({ view }) {
   };
   const seconds = view.machines.size / MACHINES_PER_SECOND;
   const { value, problem } = useReading(read, "backup status", seconds > 1 ? Math.floor(Date.now() / 1000 / seconds) : view.index);
-  const rows = value?.filter(({ vm }) => vm.toLowerCase().includes(filter.trim().toLowerCase())) ?? [];
   return html`
     <${Card}>
       <${ProblemBox} problem=${problem} />
       ${!value && !problem && html`<div class="skeleton"></div>`}
-      ${value?.length === 0 && html`<${Empty} icon="backup" title="No machines">There is nothing to back up yet.<//>`}
-      ${value?.length > 20 && html`<${Field} label="Machine" type="search" value=${filter} onInput=${(event) => setFilter(event.target.value)} />`}
-      ${rows.length > 0 && html`
-        <table class="plain">
-          <thead>
-            <tr><th>Machine</th><th>Status</th><th>Last good backup</th><th>Plans</th><th>Restore test</th></tr>
-          </thead>
-          <tbody>
-            ${rows.slice(0, MOST_ROWS).map(({ vm, worst, results, test }) => {
-              const fault = results.find((result) => result.fault)?.fault;
-              const last = results.map(({ time }) => time).filter(Boolean).sort().pop();
-              const planNames = [...new Set(results.flatMap(({ plans }) => plans))].join(", ");
-              return html`
-                <tr key=${vm}>
-                  <td><a href=${`/ui/vms/${part(vm)}?tab=backups`}>${vm}</a></td>
-                  <td><${Status} status=${BACKUP_LOOKS[worst]} note=${fault && withRemedy(fault.cause, fault.remedy)} /></td>
-                  <td class=${last ? "" : "none"}><${Time} at=${last} /></td>
-                  <td class=${planNames ? "" : "none"}>${planNames || "–"}</td>
-                  <td class=${test ? "" : "none"}>
-                    ${test ? html`<${Status} status=${BACKUP_LOOKS[test.passed ? "passed" : "failed"]} note=${test.cause} />` : "–"}
-                  </td>
-                </tr>
-              `;
-            })}
-          </tbody>
-        </table>
-      `}
-      ${rows.length > MOST_ROWS && html`<p class="note">These are the first ${MOST_ROWS} of ${digits(rows.length)}. The worst come first.</p>`}
+      <${Table}
+        label="Machines"
+        items=${value}
+        columns=${COLUMNS}
+        keyOf=${({ vm }) => vm}
+        textOf=${({ vm }) => vm}
+        empty=${html`<${Empty} icon="backup" title="No machines">There is nothing to back up yet.<//>`}
+      />
     <//>
   `;
 }

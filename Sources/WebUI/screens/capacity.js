@@ -5,7 +5,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, digits, duration, percent, size, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
+import { Table } from "../components/table.js";
 
 /**
  * The room for one failure. An earlier moment has none.
@@ -15,8 +15,7 @@ export const useRoom = (view) =>
   useReading(async (signal) => (view.isPast ? null : get("/pool/room", { consistency: "stale" }, signal)), view.isPast, view.index);
 
 /** @param {boolean} isGood @param {string} word */
-const verdict = (isGood, word) =>
-  html`<${Status} status=${isGood ? { symbol: "done", tone: "good", word } : { symbol: "error", tone: "warn", word }} />`;
+const verdict = (isGood, word) => (isGood ? { symbol: "done", tone: "good", word } : { symbol: "error", tone: "warn", word });
 
 /** @param {number} permille */
 const share = (permille) => percent(permille / 1000);
@@ -93,6 +92,19 @@ function CapacitySettings({ view }) {
   `;
 }
 
+/** @type {Column<Answer<"GET", "/pool/room">["servers"][number]>[]} */
+const FAILURE_COLUMNS = [
+  { id: "name", title: "If this server fails", value: ({ name }) => name, link: ({ name }) => `/ui/servers/${part(name)}` },
+  { title: "Majority", status: ({ isNeededForMajority: isLost }) => verdict(!isLost, isLost ? "Majority is lost" : "Majority remains") },
+  {
+    title: "Protected machines",
+    status: ({ hasRoom, protectedCount, misfitCount }) =>
+      verdict(hasRoom, hasRoom ? `Room for ${count(protectedCount, "machine")}` : `No room for ${misfitCount ? digits(misfitCount) : "others"}`),
+    note: ({ misfits }) => misfits.map(({ name, memoryMiB, cause }) => html`<a href=${`/ui/vms/${part(name)}`}>${name}</a> (${size(memoryMiB)}): ${cause}`),
+  },
+  { title: "Other machines", draw: ({ unprotectedCount }) => (unprotectedCount ? `${digits(unprotectedCount)} would wait for the server` : "None") },
+];
+
 /** @param {{ view: PoolView }} props */
 export function Failures({ view }) {
   const { value: room, problem } = useRoom(view);
@@ -102,42 +114,30 @@ export function Failures({ view }) {
     ${room?.servers && html`
       <${Card} title=${room.mayFail ? "Any one server may fail" : "Not every server may fail"}>
         ${room.findings.map((finding) => html`<p key=${finding.code}>${withRemedy(finding.cause, finding.remedy)}</p>`)}
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>If this server fails</th>
-              <th>Majority</th>
-              <th>Protected machines</th>
-              <th>Other machines</th>
-            </tr>
-          </thead>
-          <tbody>
-            ${room.servers.map((server) => html`
-              <tr key=${server.name}>
-                <td><a href=${`/ui/servers/${part(server.name)}`}>${server.name}</a></td>
-                <td>${verdict(!server.isNeededForMajority, server.isNeededForMajority ? "Majority is lost" : "Majority remains")}</td>
-                <td>
-                  ${verdict(server.hasRoom, server.hasRoom
-                    ? `Room for ${count(server.protectedCount, "machine")}`
-                    : `No room for ${server.misfitCount ? count(server.misfitCount, "machine") : "machines of others"}`)}
-                  ${server.misfits.map((misfit) => html`
-                    <p key=${misfit.name} class="note">
-                      <a href=${`/ui/vms/${part(misfit.name)}`}>${misfit.name}</a>${` (${size(misfit.memoryMiB)}): ${misfit.cause}`}
-                    </p>
-                  `)}
-                </td>
-                <td data-label="Other machines">
-                  ${server.unprotectedCount ? `${digits(server.unprotectedCount)} would wait for the server` : "None"}
-                </td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
+        <${Table} label="Failures" items=${room.servers} columns=${FAILURE_COLUMNS} />
       <//>
     `}
     <${CapacitySettings} view=${view} />
   `;
 }
+
+/** @type {Column<Answer<"GET", "/pool/balance">["moves"][number]>[]} */
+const MOVE_COLUMNS = [
+  { id: "name", title: "Machine", value: ({ machine }) => machine, link: ({ machine }) => `/ui/vms/${part(machine)}` },
+  { title: "From", value: ({ source }) => source },
+  { title: "To", value: ({ target }) => target },
+  { title: "Memory", kind: "number", value: ({ memoryMiB }) => memoryMiB, format: size },
+  { title: "Less load", kind: "number", value: ({ gainPermille }) => Math.round(gainPermille / 10), format: (gain) => count(gain, "point") },
+];
+
+/** @type {Column<Answer<"GET", "/pool/balance">["servers"][number]>[]} */
+const LOAD_COLUMNS = [
+  { id: "name", title: "Server", value: ({ name }) => name, link: ({ name }) => `/ui/servers/${part(name)}` },
+  { title: "CPU use", kind: "number", value: (server) => server.processorsPermille, format: share },
+  { title: "Memory", kind: "number", value: (server) => server.memoryPermille, format: share },
+  { title: "Load now", kind: "number", value: (server) => server.loadPermille, format: share },
+  { title: "After the plan", kind: "number", value: (server) => server.plannedPermille, format: share },
+];
 
 /** @param {{ view: PoolView, canAct: boolean }} props */
 export function Balance({ view, canAct }) {
@@ -158,54 +158,19 @@ export function Balance({ view, canAct }) {
           <${Button} kind="small primary" icon="migrate" onClick=${() => setIsAsking(true)}>Apply<//>
         `}>
         ${task && html`<p><a href="/ui/tasks">Task ${task.id}</a>${` is balancing the pool. ${task.cause ?? ""}`}</p>`}
-        ${plan.moves.length ? html`
-          <table class="plain">
-            <thead>
-              <tr>
-                <th>Machine</th>
-                <th>Migration</th>
-                <th>Gain</th>
-              </tr>
-            </thead>
-            <tbody>
-              ${plan.moves.map((move) => html`
-                <tr key=${move.machine}>
-                  <td><a href=${`/ui/vms/${part(move.machine)}`}>${move.machine}</a>${` (${size(move.memoryMiB)})`}</td>
-                  <td>${`from ${move.source} to ${move.target}`}</td>
-                  <td>${`${count(Math.round(move.gainPermille / 10), "point")} less load`}</td>
-                </tr>
-              `)}
-            </tbody>
-          </table>
-        ` : html`
-          <p>No migration is worthwhile now. Locked machines, and those that migrated in the last hour, stay where they are.</p>
-        `}
+        <${Table}
+          label="Migrations"
+          items=${plan.moves}
+          columns=${MOVE_COLUMNS}
+          empty="No migration is worthwhile now. Locked machines, and those that migrated in the last hour, stay where they are."
+        />
         ${plan.missing && html`<p class="note">${`No measurements from ${plan.missing.join(", ")}. Reservations count instead.`}</p>`}
         ${plan.restsBecause && view.pool?.settings.capacity?.isBalanceAutomatic && html`
           <p class="note">${`The automatic balance rests. ${plan.restsBecause}`}</p>
         `}
       <//>
       <${Card} title="Load">
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>Server</th>
-              <th>CPUs</th>
-              <th>Memory</th>
-              <th>Load</th>
-            </tr>
-          </thead>
-          <tbody>
-            ${plan.servers.map((server) => html`
-              <tr key=${server.name}>
-                <td><a href=${`/ui/servers/${part(server.name)}`}>${server.name}</a></td>
-                <td>${`${share(server.processorsPermille)} used`}</td>
-                <td>${`${share(server.memoryPermille)} reserved`}</td>
-                <td>${`${share(server.loadPermille)} now, ${share(server.plannedPermille)} after the plan`}</td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
+        <${Table} label="Load" items=${plan.servers} columns=${LOAD_COLUMNS} />
       <//>
     `}
     <${CapacitySettings} view=${view} />

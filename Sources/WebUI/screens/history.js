@@ -7,6 +7,7 @@ import { count, principalName } from "../base/words.js";
 import { Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
+import { Table } from "../components/table.js";
 import { SliderButton } from "../components/time-bar.js";
 
 const KINDS = [
@@ -71,6 +72,13 @@ function Events({ view }) {
 
 const CHANGES = { added: ["plus", "good"], removed: ["close", "bad"], changed: ["edit", "busy"] };
 
+/** @type {Column<{ name: string, before?: string, after?: string }>[]} */
+const COLUMNS = [
+  { title: "Field", draw: ({ name }) => name },
+  { title: "Before", draw: ({ before }) => before && html`<span class="before">${before}</span>` },
+  { title: "After", draw: ({ after }) => after && html`<span class="after">${after}</span>` },
+];
+
 /** @param {{ view: PoolView }} props */
 function Compare({ view }) {
   const { query } = readRoute();
@@ -110,24 +118,7 @@ function Compare({ view }) {
         }>
         <details open=${object.change === "changed"}>
           <summary>${count(object.fields.length, "field")}</summary>
-          <table class="plain">
-            <thead>
-              <tr>
-                <th>Field</th>
-                <th>Before</th>
-                <th>After</th>
-              </tr>
-            </thead>
-            <tbody>
-              ${object.fields.map((field) => html`
-                <tr key=${field.name}>
-                  <td>${field.name}</td>
-                  <td class="before">${field.before ?? "–"}</td>
-                  <td class="after">${field.after ?? "–"}</td>
-                </tr>
-              `)}
-            </tbody>
-          </table>
+          <${Table} label="Fields" items=${object.fields} columns=${COLUMNS} />
         </details>
         <ul class="reasons">
           ${object.entries.map((entry) => html`

@@ -1,5 +1,6 @@
 import { html } from "../base/preact.js";
 import { Card, Heading } from "../components/basics.js";
+import { Table } from "../components/table.js";
 
 const PARTS = [
   ["Preact", "10", "MIT", "Copyright 2015 Jason Miller", "https://github.com/preactjs/preact"],
@@ -34,37 +35,21 @@ MERCHANTABILITY, FITNESS FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVE
 LIABLE FOR ANY CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM, OUT OF OR IN
 CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`;
 
+/** @type {Column<string[]>[]} */
+const COLUMNS = [
+  { id: "name", title: "Part", value: ([name]) => name },
+  { title: "Version", draw: ([, version]) => version },
+  { title: "Licence", value: ([, , licence]) => licence },
+  {
+    title: "Copyright and source", draw: ([, , , copyright]) => copyright,
+    note: ([, , , , source]) => html`<a href=${source} target="_blank" rel="noreferrer">${source}</a>`,
+  },
+];
+
 export const LicencesScreen = () => html`
   <${Heading} title="Licences" note="The parts of these pages that others have written" />
   <${Card}>
-    <table class="plain">
-      <thead>
-        <tr>
-          <th>Part</th>
-          <th>Version</th>
-          <th>Licence</th>
-          <th>Copyright and source</th>
-        </tr>
-      </thead>
-      <tbody>
-        ${PARTS.map(([name, version, licence, copyright, source]) => html`
-          <tr key=${name}>
-            <td>
-              <b>${name}</b>
-            </td>
-            <td>${version}</td>
-            <td>${licence}</td>
-            <td>
-              ${copyright}
-              <br />
-              <a href=${source} target="_blank" rel="noreferrer">
-                ${source}
-              </a>
-            </td>
-          </tr>
-        `)}
-      </tbody>
-    </table>
+    <${Table} label="Parts" items=${PARTS} columns=${COLUMNS} />
   <//>
   <${Card} title="MIT licence">
     ${MIT.split("\n\n").map((paragraph) => html`<p class="licence" key=${paragraph}>${paragraph}</p>`)}

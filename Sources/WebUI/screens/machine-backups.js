@@ -7,7 +7,7 @@ import { size, withRemedy } from "../base/words.js";
 import { BACKUP_LOOKS, BackupList, BackupTasks } from "../components/backup-parts.js";
 import { Button, Card, Empty, ProblemBox, Time, useReading } from "../components/basics.js";
 import { Check, Dialog, Field, FormDialog } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
+import { Table } from "../components/table.js";
 
 /** @type {Record<API.BackupResult["reading"], string>} */
 const READINGS = {
@@ -42,19 +42,23 @@ function BackUpDialog({ machine, onClose }) {
   `;
 }
 
-/** @param {{ result: API.BackupResult }} props */
-const Result = ({ result }) => html`
-  <li>
-    <${Status} status=${BACKUP_LOOKS[result.status]} />
-    <div>
-      <b>${result.plans.length ? `Plan ${result.plans.join(", ")}` : "By hand"}${result.target && `, to ${result.target}`}</b>
-      ${result.time && html`
-        <span>Last good backup: <${Time} at=${result.time} />${result.reading && `. It read ${size(result.readMiB)} (${READINGS[result.reading]}), and added ${size(result.addedMiB)}.`}</span>
-      `}
-      ${result.fault && html`<span>${withRemedy(result.fault.cause, result.fault.remedy)}</span>`}
-    </div>
-  </li>
-`;
+/** @typedef {{ name: string, look: Look, time?: string, about?: Drawing, cause?: string }} Result */
+
+/** @param {API.BackupResult} result @returns {Result} */
+const resultOf = ({ plans, target, status, time, reading, readMiB, addedMiB, fault }) => ({
+  name: `${plans.length ? `Plan ${plans.join(", ")}` : "Manual"}${target ? `, to ${target}` : ""}`,
+  look: BACKUP_LOOKS[status],
+  time,
+  about: reading && `The last good backup read ${size(readMiB)} (${READINGS[reading]}), and added ${size(addedMiB)}.`,
+  cause: withRemedy(fault?.cause, fault?.remedy),
+});
+
+/** @type {Column<Result>[]} */
+const COLUMNS = [
+  { id: "name", title: "Job", draw: ({ name }) => name, note: ({ about }) => about },
+  { title: "Status", status: ({ look }) => look, note: ({ cause }) => cause },
+  { title: "Last success", kind: "time", value: ({ time }) => time },
+];
 
 /** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */
 export function MachineBackups({ machine, view, canAct }) {
@@ -74,29 +78,18 @@ function PresentBackups({ machine, view, canAct }) {
   };
   const { value, problem } = useReading(read, machine.name, view.index);
   const [status, test] = [value?.status, value?.test];
+  const results = status?.results.map(resultOf) ?? [];
+  if (status && !status.hasPlan) {
+    const about = html`<span>No plan backs up this machine. <a href="/ui/backups?tab=plans">Show the plans</a></span>`;
+    results.unshift({ name: "Scheduled backup", look: BACKUP_LOOKS.unplanned, about });
+  }
+  if (test?.passed) results.push({ name: "Restore test", look: BACKUP_LOOKS.passed, time: test.testedAt, cause: test.cause });
+  else if (test) results.push({ name: "Restore test", look: BACKUP_LOOKS.failed, about: html`<${Time} at=${test.testedAt} />`, cause: test.cause });
   return html`
     <${BackupTasks} view=${view} target=${machine.name} />
     <${Card} title="State" actions=${canAct && html`<${Button} kind="small" icon="backup" onClick=${() => setIsAsking(true)}>Back up now<//>`}>
       <${ProblemBox} problem=${problem} />
-      <ul class="devices alerts">
-        ${status && !status.hasPlan && html`
-          <li>
-            <${Status} status=${BACKUP_LOOKS.unplanned} />
-            <div><span>No plan backs up this machine. A plan selects machines by their tags.</span></div>
-            <a class="button small" href="/ui/backups?tab=plans">Show the plans</a>
-          </li>
-        `}
-        ${status?.results.map((result, index) => html`<${Result} key=${index} result=${result} />`)}
-        ${test && html`
-          <li>
-            <${Status} status=${BACKUP_LOOKS[test.passed ? "passed" : "failed"]} />
-            <div>
-              <b>Restore test</b>
-              <span><${Time} at=${test.testedAt} />${test.cause && `: ${test.cause}`}</span>
-            </div>
-          </li>
-        `}
-      </ul>
+      <${Table} label="Jobs" items=${results} columns=${COLUMNS} />
       <p class="note">
         ${status?.skippedDisks ? `The tags of this machine leave out ${status.skippedDisks.join(", ")}.` : "A tag like no-backup.xvdb leaves a disk out."}
       </p>

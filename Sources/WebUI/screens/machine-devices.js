@@ -4,29 +4,18 @@ import { change, changeAtOnce } from "../base/actions.js";
 import { Problem, get, part, request } from "../base/api.js";
 import { diskCaution, diskChoice } from "../base/disks.js";
 import { useSession } from "../base/session.js";
-import { size } from "../base/words.js";
+import { size, storageStatus } from "../base/words.js";
 import { Button, Card, IconButton } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
-import { Icon } from "../components/icon.js";
+import { Status } from "../components/icon.js";
 import { ForceCheck, forceQuery } from "../components/machine-parts.js";
 import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
+import { Table } from "../components/table.js";
 import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 import { CloudInit } from "./machine-cloud-init.js";
 import { Firewall, Interfaces } from "./machine-network.js";
-
-/** @param {{ icon: string, name: string, about: string, children: Drawing }} props */
-const Device = ({ icon, name, about, children }) => html`
-  <li>
-    <${Icon} name=${icon} />
-    <div>
-      <b>${name}</b>
-      <span>${about}</span>
-    </div>
-    <span class="device-actions">${children}</span>
-  </li>
-`;
 
 const NEW = "new";
 
@@ -227,6 +216,15 @@ function DetachDialog({ device, machine, onClose }) {
   `;
 }
 
+/** @type {Column<Partial<API.MachineDisk> & { volume?: API.Volume }>[]} */
+const COLUMNS = [
+  { id: "name", title: "Device", draw: ({ device }) => device ?? "Disk", note: (disk) => (disk.isCDROM ? "CD" : disk.isReadOnly && "read-only") },
+  {
+    title: "Disk", draw: ({ volume, path }) => (volume ? `${volume.name}, ${size(volume.sizeMiB)}, in ${volume.repository}` : path || "No medium"),
+    note: ({ volume }) => volume && volume.status !== "ready" && html`<${Status} status=${storageStatus(volume.status)} />`,
+  },
+];
+
 /** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Devices({ machine, detail, view, canAct }) {
   const [attaching, setAttaching] = useState(/** @type {string} */ (null));
@@ -255,45 +253,40 @@ export function Devices({ machine, detail, view, canAct }) {
           `
         }>
         <${Moves} view=${view} names=${machine.requirements.diskPaths.map((path) => view.volumeAt(path)?.name)} begun=${begun} canAct=${canAct} />
-        <ul class="devices disks">
-          ${disks.map((disk) => ({ ...disk, volume: view.volumeAt(disk.path) })).map((disk) => html`
-            <${Device}
-              key=${disk.device ?? disk.path}
-              icon="storage"
-              name=${disk.device ?? "Disk"}
-              about=${disk.volume ? `${disk.volume.name}, ${size(disk.volume.sizeMiB)}, in ${disk.volume.repository}` : disk.path || "No medium"}>
-              ${disk.isCDROM && html`<span class="badge">CD</span>`}
-              ${disk.isReadOnly && !disk.isCDROM && html`<span class="badge">read-only</span>`}
-              ${canChange && disk.device && disk.isCDROM && html`
-                <${Button}
-                  kind="small"
-                  onClick=${() => (disk.path ? eject(disk.device) : setAttaching(disk.device))}>
-                  ${disk.path ? "Eject" : "Insert"}
-                <//>
-              `}
-              ${canAct && disk.volume?.kind === "disk" && html`
-                <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setGrowing(disk.volume)}>
-                  Make it larger
-                <//>
-                <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setMoving(disk.volume)}>Move<//>
-              `}
-              ${canChange && disk.device && html`
-                <${IconButton}
-                  icon="close"
-                  label=${`Detach ${disk.device}`}
-                  onClick=${() =>
-                    setLeaving({
-                      name: disk.device,
-                      path: `/vms/${part(machine.name)}/disks/${part(disk.device)}`,
-                      about: disk.path ? `${disk.volume?.name ?? disk.path} stays in the storage.` : "",
-                    })
-                  }
-                />
-              `}
-            <//>
-          `)}
-          ${!disks.length && html`<li class="note">No disks</li>`}
-        </ul>
+        <${Table}
+          label="Devices"
+          items=${disks.map((disk) => ({ ...disk, id: disk.device ?? disk.path, volume: view.volumeAt(disk.path) }))}
+          columns=${COLUMNS}
+          empty="No disks"
+          actions=${(disk) => html`
+            ${canChange && disk.device && disk.isCDROM && html`
+              <${Button}
+                kind="small"
+                onClick=${() => (disk.path ? eject(disk.device) : setAttaching(disk.device))}>
+                ${disk.path ? "Eject" : "Insert"}
+              <//>
+            `}
+            ${canAct && disk.volume?.kind === "disk" && html`
+              <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setGrowing(disk.volume)}>
+                Make it larger
+              <//>
+              <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setMoving(disk.volume)}>Move<//>
+            `}
+            ${canChange && disk.device && html`
+              <${IconButton}
+                icon="close"
+                label=${`Detach ${disk.device}`}
+                onClick=${() =>
+                  setLeaving({
+                    name: disk.device,
+                    path: `/vms/${part(machine.name)}/disks/${part(disk.device)}`,
+                    about: disk.path ? `${disk.volume?.name ?? disk.path} stays in the storage.` : "",
+                  })
+                }
+              />
+            `}
+          `}
+        />
       <//>
       <${Interfaces} machine=${machine} detail=${detail} canAct=${canAct} />
       ${detail?.firewall && html`

@@ -7,9 +7,9 @@ import { mayAct, useSession } from "../base/session.js";
 import { Button, Card, IconButton, ProblemBox } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
-import { Icon, Status } from "../components/icon.js";
 import { AddressFields, Notes, addressWish, describeRule, networkOption, usable, useNetworks } from "../components/network-parts.js";
 import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
+import { Table } from "../components/table.js";
 import { isPlaced } from "./edit-requests.js";
 
 /** @type {Record<API.MachineInterface["filter"], Look>} */
@@ -136,6 +136,12 @@ const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac }) 
   mac,
 ].filter(Boolean);
 
+/** @type {Column<{ entry: Partial<API.MachineInterface>, position: number }>[]} */
+const COLUMNS = [
+  { id: "name", title: "Interface", draw: ({ entry, position }) => `${position}: ${entry.bridge}`, note: ({ entry }) => describe(entry) },
+  { title: "Filter", sort: false, status: ({ entry }) => entry.filter && FILTERS[entry.filter] },
+];
+
 /**
  * Interfaces have numbers from 0, as in the sentences of the pool.
  * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
@@ -162,40 +168,38 @@ export function Interfaces({ machine, detail, canAct }) {
   const attach = () => setDialog({ Form: AttachDialog });
   return html`
     <${Card} title="Network" actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${attach}>Attach<//>`}>
-      <ul class="devices disks">
-        ${interfaces.map((entry, position) => html`
-          <li key=${position}>
-            <${Icon} name="network" />
-            <div>
-              <b>${position}: ${entry.bridge}</b>
-              ${describe(entry).map((line) => html`<span key=${line}>${line}</span>`)}
-            </div>
-            <span class="device-actions">
-              ${entry.filter && html`<${Status} status=${FILTERS[entry.filter]} />`}
-              ${canAct && !machine.locked && entry.filter && html`
-                <${IconButton}
-                  icon="edit"
-                  label=${`Change interface ${position}`}
-                  onClick=${() => setDialog({ Form: ChangeDialog, entry, position })}
-                />
-                <${IconButton}
-                  icon="migrate"
-                  label=${`Move interface ${position} to another network`}
-                  onClick=${() => setDialog({ Form: MoveDialog, entry, position })}
-                />
-              `}
-              ${canChange && entry.mac && html`
-                <${IconButton} icon="close" label=${`Detach interface ${position}`} onClick=${() => detach(entry, position)} />
-              `}
-            </span>
-          </li>
-        `)}
-        ${!interfaces.length && html`<li class="note">No network</li>`}
-      </ul>
+      <${Table}
+        label="Interfaces"
+        items=${interfaces.map((entry, position) => ({ id: entry.mac, entry, position }))}
+        columns=${COLUMNS}
+        empty="No network"
+        actions=${({ entry, position }) => html`
+          ${canAct && !machine.locked && entry.filter && html`
+            <${IconButton}
+              icon="edit"
+              label=${`Change interface ${position}`}
+              onClick=${() => setDialog({ Form: ChangeDialog, entry, position })}
+            />
+            <${IconButton}
+              icon="migrate"
+              label=${`Move interface ${position} to another network`}
+              onClick=${() => setDialog({ Form: MoveDialog, entry, position })}
+            />
+          `}
+          ${canChange && entry.mac && html`
+            <${IconButton} icon="close" label=${`Detach interface ${position}`} onClick=${() => detach(entry, position)} />
+          `}
+        `}
+      />
       ${dialog && html`<${dialog.Form} machine=${machine} ...${dialog} onClose=${close} />`}
     <//>
   `;
 }
+
+/** @type {Column<{ rule: string, network?: string }>[]} */
+const RULE_COLUMNS = [
+  { title: "Allowed", draw: ({ rule }) => describeRule(rule), note: ({ network }) => network && `Rule of network ${network}` },
+];
 
 /** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
 export function Firewall({ machine, detail: { firewall, interfaces = [] }, canAct }) {
@@ -219,21 +223,16 @@ export function Firewall({ machine, detail: { firewall, interfaces = [] }, canAc
     <${Card}
       title="Firewall"
       actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Open a port<//>`}>
-      <ul class="devices">
-        ${firewall.map((rule) => html`
-          <li key=${rule}>
-            <div><b>${describeRule(rule)}</b></div>
-            ${canChange && html`<${IconButton} icon="close" label=${`Remove ${describeRule(rule)}`} onClick=${() => remove(rule)} />`}
-          </li>
-        `)}
-        ${networks.flatMap(([name, rules]) => rules.map((rule) => html`
-          <li key=${`${name} ${rule}`}>
-            <div><b>${describeRule(rule)}</b></div>
-            <span class="badge">network ${name}</span>
-          </li>
-        `))}
-        <li class="note">${hasRules ? others : "No rules. All ports are open."}</li>
-      </ul>
+      <${Table}
+        label="Firewall"
+        items=${[...firewall.map((rule) => ({ rule })), ...networks.flatMap(([network, rules]) => rules.map((rule) => ({ rule, network })))]}
+        columns=${RULE_COLUMNS}
+        keyOf=${({ rule, network }) => `${network} ${rule}`}
+        actions=${({ rule, network }) => canChange && !network && html`
+          <${IconButton} icon="close" label=${`Remove ${describeRule(rule)}`} onClick=${() => remove(rule)} />
+        `}
+      />
+      <p class="note">${hasRules ? others : "No rules. All ports are open."}</p>
       ${isAdding && html`
         <${FormDialog} title="Open a port" action="Open" onClose=${() => setIsAdding(false)} onSubmit=${add}>
           <${Notes} notes=${!firewall.length && open && [`The first rule closes all other ports in ${open}, also port 22 for SSH.`]} />

@@ -2,12 +2,12 @@
 import { html, useState } from "../base/preact.js";
 import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
-import { moment, size } from "../base/words.js";
+import { moment, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
-import { Icon } from "../components/icon.js";
 import { CloneDialog } from "../components/machine-dialogs.js";
+import { Table } from "../components/table.js";
 import { TaskNotes } from "../components/task-notes.js";
 
 const CONSISTENCIES = { "crash-consistent": "crash-consistent", frozen: "frozen", "powered-off": "powered off" };
@@ -19,16 +19,6 @@ const LIFETIMES = [["", "Never"], ["86400", "After 1 day"], ["604800", "After 7 
 const textOf = (form, name) => String(form.get(name) ?? "").trim() || undefined;
 /** @param {FormData} form */
 const lifetimeOf = (form) => Number(form.get("lifetime")) || undefined;
-
-/** @param {API.Snapshot} snapshot */
-const summary = ({ createdAt, consistency, disks, memoryMiB, expiresAt }) =>
-  [
-    moment(createdAt),
-    CONSISTENCIES[consistency],
-    size(disks.reduce((sum, disk) => sum + disk.sizeMiB, memoryMiB ?? 0)),
-    memoryMiB && "with memory",
-    expiresAt && `expires ${moment(expiresAt)}`,
-  ].filter(Boolean).join(" · ");
 
 /** @param {{ snapshot: API.Snapshot }} props */
 const Missing = ({ snapshot }) =>
@@ -99,6 +89,16 @@ function SnapshotDialog({ shown, machine, snapshot, onTask, onClose }) {
   return html`<${CloneDialog} machine=${machine} snapshot=${name} onClose=${onClose}><${Missing} snapshot=${snapshot} /><//>`;
 }
 
+/** @type {Column<API.Snapshot>[]} */
+const COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, note: ({ description }) => description },
+  { title: "Status", status: ({ status }) => storageStatus(status) },
+  { title: "Time", kind: "time", value: ({ createdAt }) => createdAt },
+  { title: "Consistency", value: ({ consistency }) => CONSISTENCIES[consistency], note: ({ memoryMiB }) => memoryMiB && "with memory" },
+  { title: "Expires", kind: "time", value: ({ expiresAt }) => expiresAt },
+  { title: "Size", kind: "number", value: ({ disks, memoryMiB }) => disks.reduce((sum, disk) => sum + disk.sizeMiB, memoryMiB ?? 0), format: size },
+];
+
 /** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Snapshots({ machine, view, canAct }) {
   const [dialog, setDialog] = useState(/** @type {{ shown: string, snapshot?: API.Snapshot }} */ (null));
@@ -112,7 +112,7 @@ export function Snapshots({ machine, view, canAct }) {
   const tasks = [...view.tasks.values()].filter((task) => task.kind in TASKS && task.target === machine.name);
   const isWorking = tasks.some((task) => !task.endedAt);
   /** @param {API.Snapshot} snapshot */
-  const actions = (snapshot) => {
+  const menu = (snapshot) => {
     const open = (/** @type {string} */ shown) => () => setDialog({ shown, snapshot });
     const remove = () => request("DELETE", `/vms/${part(machine.name)}/snapshots/${part(snapshot.name)}`);
     return [
@@ -132,24 +132,14 @@ export function Snapshots({ machine, view, canAct }) {
       <${ProblemBox} problem=${problem} />
       <${TaskNotes} tasks=${tasks} begun=${begun} title=${(/** @type {API.Task} */ task) => TASKS[task.kind]} canAct=${canAct} />
       ${!value && !problem && html`<div class="skeleton"></div>`}
-      ${snapshots?.length > 0 && html`
-        <ul class="devices">
-          ${snapshots.map((snapshot) => html`
-            <li key=${snapshot.id}>
-              <${Icon} name=${snapshot.task ? "busy" : "history"} />
-              <div>
-                <b>${snapshot.name}</b>
-                <span>${summary(snapshot)}</span>
-                ${snapshot.description && html`<span>${snapshot.description}</span>`}
-              </div>
-              ${!snapshot.task && html`<${Menu} label=${`Actions for ${snapshot.name}`} items=${actions(snapshot)} isHidden=${!canAct} />`}
-            </li>
-          `)}
-        </ul>
-      `}
-      ${snapshots?.length === 0 && html`
-        <${Empty} icon="history" title="No snapshots">A snapshot keeps the disks and the configuration of one moment.<//>
-      `}
+      <${Table}
+        label="Snapshots"
+        items=${snapshots}
+        columns=${COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(snapshot) => html`<${Menu} label=${`Actions for ${snapshot.name}`} items=${menu(snapshot)} isHidden=${!canAct || snapshot.task} />`}
+        empty=${html`<${Empty} icon="history" title="No snapshots">A snapshot keeps the disks and the configuration of one moment.<//>`}
+      />
     <//>
     ${dialog && (dialog.snapshot ? html`<${SnapshotDialog} ...${props} />` : html`<${TakeDialog} ...${props} />`)}
   `;

@@ -187,7 +187,7 @@ function Dialogs({ shown, machine, view, onClose }) {
     `;
   }
   if (shown === "template")
-    return html`<${TemplateDialog} machines=${[machine]} onCreated=${() => go("/ui/storage")} onClose=${onClose} />`;
+    return html`<${TemplateDialog} machines=${[machine]} onCreated=${() => go("/ui/storage?tab=templates")} onClose=${onClose} />`;
   return null;
 }
 

@@ -13,7 +13,7 @@ import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../c
 import { attempt } from "../components/confirmation.js";
 import { Icon } from "../components/icon.js";
 import { ColumnChoice, actionColumn, machineColumns, useChosenColumns } from "../components/machine-columns.js";
-import { Rows } from "../components/rows.js";
+import { Table, arrange } from "../components/table.js";
 
 /** @type {Record<string, [string, (machine: MachineState) => boolean]>} */
 const STATUSES = {
@@ -37,16 +37,13 @@ const ORDERS = {
 const BULK = ["start", "stop", "reboot", "pause", "unpause", "suspend", "resume", "migrate", "reset-status"];
 
 /**
- * Orders machines by a value that many of them share. Those with the same value stay ordered by name.
+ * The machines come ordered by name, so that order needs no work.
  * @param {API.Machine[]} machines @param {string} order @param {typeof ORDERS} orders
  */
-function arrange(machines, order, orders) {
+function inOrder(machines, order, orders) {
   const valueOf = orders[order.replace("-", "")];
   if (!valueOf) return order === "-name" ? machines.toReversed() : machines;
-  const groups = Map.groupBy(machines, valueOf);
-  const values = [...groups.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-  if (order[0] === "-") values.reverse();
-  return values.flatMap((value) => groups.get(value));
+  return arrange(machines, valueOf, order[0] === "-");
 }
 
 /** @param {API.Machine[]} machines @param {{ text: string, server: string, status: string, tagged?: Set<number> }} filter */
@@ -156,7 +153,7 @@ export function MachinesScreen() {
   const { shareOf, version } = useProcessorShares(session.features.includes("usage") && !view.isPast);
   const matching = useMemo(() => select(all, { ...filter, tagged }), [all, location.search, tagged]);
   const shown = useMemo(
-    () => arrange(matching, order, { ...ORDERS, cpu: (machine) => shareOf(machine) ?? -1 }),
+    () => inOrder(matching, order, { ...ORDERS, cpu: (machine) => shareOf(machine) ?? -1 }),
     [matching, order, order.endsWith("cpu") && version],
   );
   const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
@@ -235,22 +232,18 @@ export function MachinesScreen() {
     </div>
     <${ProblemBox} problem=${filter.tag && problem} />
     ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${keepSelected} />`}
-    ${shown.length ? html`
-      <${Rows}
-        label="Machines"
-        layout="machine-rows"
-        items=${shown}
-        columns=${columns}
-        order=${order}
-        onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}
-        revision=${revision + version}
-        selection=${canAct ? selection : undefined}
-        onSelect=${setSelection}
-        narrowHeight=${76}
-      />
-    ` : (
-      view.isComplete &&
-      (isFiltered ? html`
+    <${Table}
+      label="Machines"
+      items=${shown}
+      columns=${columns}
+      order=${order}
+      onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}
+      revision=${revision + version}
+      selection=${canAct ? selection : undefined}
+      onSelect=${setSelection}
+      rowHeight=${44}
+      narrowHeight=${76}
+      empty=${view.isComplete && (isFiltered ? html`
         <${Empty} icon="search" title="No machine matches">
           <${Button} onClick=${() => setQuery({ q: "", server: "", status: "", tag: "" })}>Show all machines<//>
         <//>
@@ -258,7 +251,7 @@ export function MachinesScreen() {
         <${Empty} icon="machines" title="No machines yet">
           Create the first one. It starts on the server with the most free resources.
         <//>
-      `)
-    )}
+      `)}
+    />
   `;
 }

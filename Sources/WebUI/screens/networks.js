@@ -11,6 +11,7 @@ import { attempt } from "../components/confirmation.js";
 import { Menu } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { Notes, describeRule, kindOf, useNetworks } from "../components/network-parts.js";
+import { Table } from "../components/table.js";
 import { NetworkDialog } from "./network-form.js";
 
 /**
@@ -44,29 +45,20 @@ const NoHistory = () => html`
   <${Empty} icon="network" title="Networks have no earlier moments">The history has their changes. Go back to now to see them.<//>
 `;
 
-/** @param {{ network: API.Network }} props */
-function Row({ network }) {
-  const others = network.servers.filter(({ status }) => status !== "ready");
-  return html`
-    <tr>
-      <td>
-        <a href=${`/ui/networks/${part(network.name)}`}><b>${network.name}</b></a>
-        <small>${kindOf(network)}</small>
-      </td>
-      <td>
-        <${Status} status=${readiness(network)} />
-        ${others.slice(0, MOST_CAUSES).map(({ server, status, cause }) => html`<small key=${server}>${server}: ${cause ?? status}</small>`)}
-        ${others.length > MOST_CAUSES && html`<small>and ${digits(others.length - MOST_CAUSES)} more</small>`}
-      </td>
-      <td>${usersOf(network)}</td>
-      <td>
-        ${network.ranges.map((range) => html`<div key=${range.range}>${range.range}<small>${usage(range)}</small></div>`)}
-        ${!network.ranges.length && "No range"}
-      </td>
-      <td class="number">${count(network.machineCount, "machine")}</td>
-    </tr>
-  `;
+/** @param {API.Network} network */
+function causes({ servers }) {
+  const lines = servers.filter(({ status }) => status !== "ready").map(({ server, status, cause }) => `${server}: ${cause ?? status}`);
+  return [...lines.slice(0, MOST_CAUSES), lines.length > MOST_CAUSES && `and ${digits(lines.length - MOST_CAUSES)} more`];
 }
+
+/** @type {Column<API.Network>[]} */
+const COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, link: ({ name }) => `/ui/networks/${part(name)}`, note: kindOf },
+  { title: "Status", status: readiness, note: causes },
+  { title: "Access", value: usersOf },
+  { title: "IP ranges", value: ({ ranges }) => ranges.map(({ range }) => range).join(", "), note: ({ ranges }) => ranges.map(usage).join(", ") },
+  { title: "Machines", kind: "number", value: ({ machineCount }) => machineCount },
+];
 
 export function NetworksScreen() {
   const view = usePool();
@@ -82,19 +74,19 @@ export function NetworksScreen() {
     <//>
     <${ProblemBox} problem=${problem} />
     ${!networks && !problem && html`<div class="skeleton"></div>`}
-    ${networks?.length === 0 && html`
-      <${Empty} icon="network" title="No networks">
-        ${isAdministrator ? "A network connects machines on all servers." : "An administrator can let your group use a network."}
-      <//>
-    `}
-    ${networks?.length > 0 && html`
+    ${networks && html`
       <${Card}>
-        <table class="plain networks">
-          <thead>
-            <tr><th>Name</th><th>Status</th><th>Who may use it</th><th>Addresses</th><th class="number">Used by</th></tr>
-          </thead>
-          <tbody>${networks.map((network) => html`<${Row} key=${network.name} network=${network} />`)}</tbody>
-        </table>
+        <${Table}
+          label="Networks"
+          items=${networks}
+          columns=${COLUMNS}
+          textOf=${({ name }) => name}
+          empty=${html`
+            <${Empty} icon="network" title="No networks">
+              ${isAdministrator ? "A network connects machines on all servers." : "An administrator can let your group use a network."}
+            <//>
+          `}
+        />
       <//>
     `}
     ${isCreating && html`
@@ -120,45 +112,33 @@ function CheckResult({ check: { problem, result }, onDismiss }) {
   return html`<p class="task-note" role="status"><${Status} status=${{ ...LOOKS.ready, word: "The check has passed" }} /> ${note}</p>`;
 }
 
+/** @type {Column<{ vm: string, mac: string, addresses: string[] }>[]} */
+const INTERFACE_COLUMNS = [
+  { id: "name", title: "Machine", value: ({ vm }) => vm, link: ({ vm }) => `/ui/vms/${part(vm)}` },
+  { title: "IP addresses", value: ({ addresses }) => addresses.join(", ") },
+  { title: "MAC address", value: ({ mac }) => mac },
+];
+
 /** @param {{ network: API.Network }} props */
 const Interfaces = ({ network: { interfaces = [], machineCount } }) => html`
   <${Card} title="Interfaces">
-    ${interfaces.length ? html`
-      <table class="plain">
-        <thead>
-          <tr><th>Machine</th><th>Addresses</th><th>MAC address</th></tr>
-        </thead>
-        <tbody>
-          ${interfaces.map(({ vm, mac, addresses }) => html`
-            <tr key=${`${vm} ${mac}`}>
-              <td><a href=${`/ui/vms/${part(vm)}`}>${vm}</a></td>
-              <td class=${addresses.length ? "" : "none"}>${addresses.join(", ") || "–"}</td>
-              <td>${mac}</td>
-            </tr>
-          `)}
-        </tbody>
-      </table>
-    ` : html`<p class="note">No machine has an interface in this network.</p>`}
+    <${Table} label="Interfaces" items=${interfaces} columns=${INTERFACE_COLUMNS} empty="No machine has an interface in this network." />
     ${new Set(interfaces.map(({ vm }) => vm)).size < machineCount && html`
       <p class="note">These are only the first interfaces of ${count(machineCount, "machine")}.</p>
     `}
   <//>
 `;
 
+/** @type {Column<API.NetworkServer>[]} */
+const SERVER_COLUMNS = [
+  { id: "name", title: "Server", draw: ({ server }) => server },
+  { title: "Status", sort: false, status: ({ status }) => LOOKS[status], note: ({ cause }) => cause },
+];
+
 /** @param {{ network: API.Network }} props */
 const Servers = ({ network }) => html`
   <${Card} title="Servers">
-    <ul class="devices">
-      ${network.servers.map(({ server, status, cause }) => html`
-        <li key=${server}>
-          <div>
-            <b>${server}</b>
-            ${cause && html`<span>${cause}</span>`}
-          </div>
-          <${Status} status=${LOOKS[status]} />
-        </li>
-      `)}
-    </ul>
+    <${Table} label="Servers" items=${network.servers} columns=${SERVER_COLUMNS} />
   <//>
 `;
 

@@ -15,9 +15,6 @@ import { Icon } from "../components/icon.js";
 import { Notes } from "../components/network-parts.js";
 import { GroupField, RepositoryField } from "../components/owner-fields.js";
 import { PlacementPicture } from "../components/picture.js";
-import {
-  BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
-} from "../components/setting-fields.js";
 import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
 import { NONE, USUAL, create } from "./new-requests.js";
 
@@ -277,7 +274,7 @@ function Form({ view, ways }) {
           <${Sources} label=${WAYS[way]} choices=${choices} chosen=${source} choose=${choose} />
         ` : html`
           <${Card}>
-            <${Empty} icon="storage" title="No templates yet">Upload one in <a href="/ui/storage">Storage</a>.<//>
+            <${Empty} icon="storage" title="No templates yet">Upload one in <a href="/ui/storage?tab=templates">Storage</a>.<//>
           <//>
         `)}
         ${(origin || file) && html`

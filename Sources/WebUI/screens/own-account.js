@@ -5,10 +5,11 @@ import { getAll, part, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { addToken } from "../base/secrets.js";
 import { useSession } from "../base/session.js";
-import { Button, Card, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
+import { Button, Card, IconButton, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Dialog, Field, FormDialog } from "../components/dialog.js";
 import { describeKey, useAccountKeys } from "../components/network-parts.js";
+import { Table } from "../components/table.js";
 import { SecondFactorCard } from "./own-second-factor.js";
 
 /**
@@ -78,6 +79,9 @@ function TokenDialog({ account, onClose }) {
   `;
 }
 
+/** @type {Column<{ name: string, about: string }>[]} */
+const KEY_COLUMNS = [{ id: "name", title: "Key", value: ({ name }) => name, note: ({ about }) => about }];
+
 /** @param {{ account: API.Account, canAct: boolean }} props */
 function SSHKeys({ account, canAct }) {
   const [isAdding, setIsAdding] = useState(false);
@@ -95,18 +99,13 @@ function SSHKeys({ account, canAct }) {
       title="SSH keys"
       actions=${canAct && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Add a key<//>`}>
       <${ProblemBox} problem=${problem} />
-      <ul class="devices">
-        ${keys?.map((key) => ({ key, ...describeKey(key) })).map(({ key, name, about }) => html`
-          <li key=${key}>
-            <div>
-              <b>${name}</b>
-              <span>${about}</span>
-            </div>
-            ${canAct && html`<${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(key, name)} />`}
-          </li>
-        `)}
-        ${keys?.length === 0 && html`<li class="note">None. Your new machines get these keys, so that you can log in to them.</li>`}
-      </ul>
+      <${Table}
+        label="SSH keys"
+        items=${keys?.map((key) => ({ id: key, ...describeKey(key) }))}
+        columns=${KEY_COLUMNS}
+        actions=${({ id, name }) => canAct && html`<${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(id, name)} />`}
+        empty="None. Your new machines get these keys, so that you can log in to them."
+      />
       ${isAdding && html`
         <${FormDialog} title="Add an SSH key" action="Add" onClose=${() => setIsAdding(false)} onSubmit=${add}>
           <${Field}
@@ -123,6 +122,12 @@ function SSHKeys({ account, canAct }) {
     <//>
   `;
 }
+
+/** @type {Column<API.AccessToken>[]} */
+const TOKEN_COLUMNS = [
+  { id: "name", title: "Name", value: ({ label, isSession }) => label || (isSession ? "A login" : "Without a label"), note: ({ role }) => role },
+  { title: "Expires", kind: "time", value: ({ expiresAt }) => expiresAt, note: ({ expiresAt }) => !expiresAt && "Never" },
+];
 
 /** @param {{ accounts: API.Account[], again: () => void, run: Run, blockedReason?: string }} props */
 export function OwnAccount({ accounts, again, run, blockedReason }) {
@@ -144,27 +149,16 @@ export function OwnAccount({ accounts, again, run, blockedReason }) {
       run(request("DELETE", `${path}/tokens/${part(token.number)}`).then(() => setRound(round + 1))),
     );
   const rows = (/** @type {API.AccessToken[]} */ tokens) => html`
-    <ul class="devices">
-      ${tokens.map((token) => html`
-        <li key=${token.number}>
-          <div>
-            <b>${token.label || (token.isSession ? "A login" : "Without a label")}</b>
-            <span>
-              ${token.role},${" "}
-              ${token.expiresAt ? html`
-                until <${Time} at=${token.expiresAt} />
-              ` : (
-                "without an end"
-              )}
-            </span>
-          </div>
-          ${!blockedReason && html`
-            <${IconButton} icon="trash" label=${`End ${token.label || `number ${token.number}`}`} onClick=${() => remove(token)} />
-          `}
-        </li>
-      `)}
-      ${!tokens.length && html`<li class="note">None</li>`}
-    </ul>
+    <${Table}
+      label=${tokens[0]?.isSession ? "Sessions" : "Tokens"}
+      items=${tokens}
+      columns=${TOKEN_COLUMNS}
+      keyOf=${({ number }) => number}
+      actions=${(token) => !blockedReason && html`
+        <${IconButton} icon="trash" label=${`End ${token.label || `number ${token.number}`}`} onClick=${() => remove(token)} />
+      `}
+      empty="None"
+    />
   `;
   return html`
     <div class="flow">

@@ -5,10 +5,10 @@ import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, size } from "../base/words.js";
-import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
+import { Button, Card, Empty, Heading, ProblemBox, Tabs, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
+import { Table } from "../components/table.js";
 import { OwnAccount } from "./own-account.js";
 
 const ROLES = [
@@ -163,6 +163,16 @@ const PasswordDialog = ({ account, onClose }) => html`
 /** @param {Action} action @param {{ name: string }} object @param {() => unknown} send */
 const item = (action, { name }, send) => menuItem(action, () => attempt(action, [name], send));
 
+/** @type {Column<API.Account>[]} */
+const ACCOUNT_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, draw: ({ name, isYours }) => html`${name} ${isYours && html`<span class="badge">you</span>`}` },
+  { title: "Status", status: ({ status }) => STATUSES[status] },
+  { title: "Role", value: ({ role }) => role },
+  { title: "Groups", value: ({ groups }) => groups.join(", ") },
+  { title: "Second factor", value: ({ hasSecondFactor }) => (hasSecondFactor ? "On" : "") },
+  { title: "Expires", kind: "time", value: ({ expiresAt }) => expiresAt },
+];
+
 /** @param {{ accounts: API.Account[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Accounts({ accounts, isAdministrator, again, run }) {
   const [dialog, setDialog] = useState(/** @type {{ kind: "edit" | "password", account?: API.Account }} */ (null));
@@ -196,52 +206,37 @@ function Accounts({ accounts, isAdministrator, again, run }) {
           <//>
         `
       }>
-      <table class="plain">
-        <thead>
-          <tr>
-            <th>Name</th>
-            <th>Role</th>
-            <th>Groups</th>
-            <th>Status</th>
-            <th>Second factor</th>
-            <th>Expires</th>
-            <th>
-              <span class="hidden">Actions</span>
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          ${accounts.map((account) => html`
-            <tr key=${account.name}>
-              <td>
-                <b>${account.name}</b>
-                ${account.isYours && html`<span class="badge">you</span>`}
-              </td>
-              <td>${account.role}</td>
-              <td class=${account.groups.length ? "" : "none"}>${account.groups.join(", ") || "–"}</td>
-              <td>
-                <${Status} status=${STATUSES[account.status]} />
-              </td>
-              <td class=${account.hasSecondFactor ? "" : "none"} data-label="Second factor">${account.hasSecondFactor ? "On" : "–"}</td>
-              <td class=${account.expiresAt ? "" : "none"} data-label="Expires">
-                <${Time} at=${account.expiresAt} />
-              </td>
-              <td>${isAdministrator && html`<${Menu} label=${`Actions for ${account.name}`} items=${menu(account)} />`}</td>
-            </tr>
-          `)}
-        </tbody>
-      </table>
+      <${Table}
+        label="Accounts"
+        items=${accounts}
+        columns=${ACCOUNT_COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(account) => html`<${Menu} label=${`Actions for ${account.name}`} items=${menu(account)} isHidden=${!isAdministrator} />`}
+      />
       ${dialog?.kind === "edit" && html`<${AccountDialog} account=${dialog.account} onClose=${close} />`}
       ${dialog?.kind === "password" && html`<${PasswordDialog} account=${dialog.account} onClose=${close} />`}
     <//>
   `;
 }
 
+/** @type {Column<API.Group>[]} */
+const GROUP_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Members", value: ({ members }) => members.join(", ") },
+  { title: "Machines", kind: "number", value: (group) => group.machineCount, link: ({ name }) => `/ui/vms?q=${part(name)}` },
+  { title: "Memory", kind: "number", value: (group) => group.usedMemoryMiB, format: size, note: ({ memoryLimitMiB: most }) => most && `of ${size(most)}` },
+  { title: "Virtual CPUs", kind: "number", value: (group) => group.usedVirtualCPUs, note: ({ virtualCPULimit: most }) => most && `of ${most}` },
+  { title: "Disks", kind: "number", value: (group) => group.usedDiskMiB, format: size, note: ({ diskLimitMiB: most }) => most && `of ${size(most)}` },
+];
+
 /** @param {{ groups: API.Group[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Groups({ groups, isAdministrator, again, run }) {
   const [dialog, setDialog] = useState(/** @type {{ group?: API.Group }} */ (null));
-  /** @param {number} used @param {number} most @param {(amount: number) => string} show */
-  const limit = (used, most, show) => `${show(used)}${most ? ` of ${show(most)}` : ""}`;
+  /** @param {API.Group} group @returns {MenuItem[]} */
+  const menu = (group) => [
+    ["Change", "edit", () => setDialog({ group })],
+    item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
+  ];
   return html`
     <${Card}
       title="Groups"
@@ -252,54 +247,14 @@ function Groups({ groups, isAdministrator, again, run }) {
           <//>
         `
       }>
-      ${groups.length ? html`
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>Name</th>
-              <th>Members</th>
-              <th>Machines</th>
-              <th>Memory</th>
-              <th>Virtual CPUs</th>
-              <th>Disks</th>
-              <th>
-                <span class="hidden">Actions</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            ${groups.map((group) => html`
-              <tr key=${group.name}>
-                <td>
-                  <b>${group.name}</b>
-                </td>
-                <td>${group.members.join(", ") || "–"}</td>
-                <td>
-                  <a href=${`/ui/vms?q=${part(group.name)}`}>${count(group.machineCount, "machine")}</a>
-                </td>
-                <td data-label="Memory">${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
-                <td data-label="Virtual CPUs">${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
-                <td data-label="Disks">${limit(group.usedDiskMiB, group.diskLimitMiB, size)}</td>
-                <td>
-                  ${isAdministrator && html`
-                    <${Menu}
-                      label=${`Actions for ${group.name}`}
-                      items=${[
-                        ["Change", "edit", () => setDialog({ group })],
-                        item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
-                      ]}
-                    />
-                  `}
-                </td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
-      ` : html`
-        <${Empty} icon="people" title="No groups">
-          The members of a group share its machines.
-        <//>
-      `}
+      <${Table}
+        label="Groups"
+        items=${groups}
+        columns=${GROUP_COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(group) => html`<${Menu} label=${`Actions for ${group.name}`} items=${menu(group)} isHidden=${!isAdministrator} />`}
+        empty=${html`<${Empty} icon="people" title="No groups">The members of a group share its machines.<//>`}
+      />
       ${dialog && html`
         <${GroupDialog}
           group=${dialog.group}

@@ -19,6 +19,7 @@ import { MemoryBar } from "../components/picture.js";
 import { FenceDialog, leaseNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
+import { Table } from "../components/table.js";
 
 /** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
 export function DeadDialog({ server, view, onClose }) {
@@ -55,48 +56,46 @@ export function DeadDialog({ server, view, onClose }) {
   `;
 }
 
+/** @type {Column<API.Machine>[]} */
+const MACHINE_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, link: ({ name }) => `/ui/vms/${part(name)}` },
+  { title: "Status", kind: "condition", value: ({ status }) => status, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  { title: "Memory", kind: "number", value: ({ requirements }) => requirements.memoryMiB, format: size },
+  { title: "CPUs", kind: "number", value: ({ requirements }) => requirements.virtualCPUs },
+];
+
 /** @param {{ server: API.Server, view: PoolView }} props */
-const Machines = ({ server, view }) => {
-  const machines = view.machinesOn(server.name);
-  return machines.length ? html`
-    <${Card}>
-      <table class="plain">
-        <thead>
-          <tr>
-            <th>Name</th>
-            <th>Status</th>
-            <th class="number">Memory</th>
-            <th class="number">CPUs</th>
-          </tr>
-        </thead>
-        <tbody>
-          ${machines.slice(0, 500).map((machine) => html`
-            <tr key=${machine.id}>
-              <td>
-                <a href=${`/ui/vms/${part(machine.name)}`}>${machine.name}</a>
-              </td>
-              <td>
-                <${MachineStatus} machine=${machine} />
-              </td>
-              <td class="number">${size(machine.requirements.memoryMiB)}</td>
-              <td class="number">${machine.requirements.virtualCPUs}</td>
-            </tr>
-          `)}
-        </tbody>
-      </table>
-    <//>
-  ` : html`
-    <${Empty} icon="machines" title="No machines on this server">
-      New machines start where the most resources are free.
-    <//>
-  `;
-};
+const Machines = ({ server, view }) => html`
+  <${Card}>
+    <${Table}
+      label="Machines"
+      items=${view.machinesOn(server.name)}
+      columns=${MACHINE_COLUMNS}
+      textOf=${({ name }) => name}
+      empty=${html`<${Empty} icon="machines" title="No machines on this server">New machines start where the most resources are free.<//>`}
+    />
+  <//>
+`;
 /** @param {{ server: API.Server, view: PoolView }} props */
 const Events = ({ server, view }) => html`
   <${Card}>
     <${EventList} query=${{ object: `server/${server.name}` }} version=${view.index} />
   <//>
 `;
+
+/** @type {Column<NonNullable<API.Server["facts"]>["storageRoots"][number]>[]} */
+const ROOT_COLUMNS = [
+  {
+    id: "name", title: "Path", value: ({ path }) => path,
+    note: (root) => root.identity ?? `${size(root.capacityMiB)}, ${root.isShared ? "shared" : "local"}`,
+  },
+];
+
+/** @type {Column<{ name: string, cards: string[] }>[]} */
+const BRIDGE_COLUMNS = [
+  { id: "name", title: "Bridge", value: ({ name }) => name },
+  { title: "NICs", value: ({ cards }) => cards.join(", ") },
+];
 
 /** @param {{ server: API.Server }} props */
 function Hardware({ server }) {
@@ -120,32 +119,10 @@ function Hardware({ server }) {
         />
       <//>
       <${Card} title="Storage">
-        <ul class="devices">
-          ${facts.storageRoots.map((root) => html`
-            <li key=${root.path}>
-              <${Icon} name="storage" />
-              <div>
-                <b>${root.path}</b>
-                <span>
-                  ${root.identity ?? `${size(root.capacityMiB)}, ${root.isShared ? "shared" : "only on this server"}`}
-                </span>
-              </div>
-            </li>
-          `)}
-        </ul>
+        <${Table} label="Storage" items=${facts.storageRoots} columns=${ROOT_COLUMNS} empty="None" />
       <//>
       <${Card} title="Network">
-        <ul class="devices">
-          ${facts.bridges.map((bridge) => html`
-            <li key=${bridge.name}>
-              <${Icon} name="migrate" />
-              <div>
-                <b>${bridge.name}</b>
-                <span>${bridge.cards.join(", ") || "no card"}</span>
-              </div>
-            </li>
-          `)}
-        </ul>
+        <${Table} label="Bridges" items=${facts.bridges} columns=${BRIDGE_COLUMNS} empty="None" />
       <//>
       <${Card} title="Identity">
         <${Facts}

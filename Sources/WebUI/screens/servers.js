@@ -5,57 +5,41 @@ import { part, request } from "../base/api.js";
 import { rebootNote } from "../base/maintenance.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, isLost, percent, serverStatus, size } from "../base/words.js";
+import { count, digits, isLost, serverStatus, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
-import { Rows } from "../components/rows.js";
+import { Meter, Table } from "../components/table.js";
 import { Balance, Failures } from "./capacity.js";
 
 /** @param {API.Server} server @param {keyof API.Resources} field */
 const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
-/** @param {{ server: API.Server, field: keyof API.Resources, free: string }} props */
-const Load = ({ server, field, free }) => isLost(server) ? "–" : html`
-  <span class="load">
-    <span class="share" aria-hidden="true">
-      <span style=${{ width: percent(used(server, field)).replace(" ", "") }}></span>
-    </span>
-    <span>${percent(used(server, field))}</span>
-    <small>${free} free</small>
-  </span>
-`;
 
 /** @type {Column<API.Server>[]} */
 const COLUMNS = [
+  { id: "name", title: "Name", width: [120, 1], value: ({ name }) => name, link: ({ name }) => `/ui/servers/${part(name)}` },
+  { id: "status", title: "Status", width: [130, 1], status: (server) => serverStatus(server.status) },
   {
-    id: "name",
-    width: [120, 1],
-    title: "Name",
-    draw: (server, tabindex) => html`
-      <a href=${`/ui/servers/${part(server.name)}`} tabindex=${tabindex}>
-        ${server.name}
-      </a>
-    `,
-  },
-  { id: "status", title: "Status", width: [130, 1], draw: (server) => html`<${Status} status=${serverStatus(server.status)} />` },
-  {
-    id: "machines", title: "Machines", width: [80], rank: 2, kind: "number",
+    id: "machines", title: "Machines", width: [80], rank: 2, kind: "number", value: (server) => server.machineCount,
     draw: (server) => (server.roles.length ? digits(server.machineCount) : "Witness"),
   },
   {
     id: "memory",
     width: [150, 1.5],
     title: "Memory",
-    draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="memoryMiB" free=${size(server.free.memoryMiB)} />`,
+    isOnPhone: true,
+    value: (server) => used(server, "memoryMiB"),
+    draw: (server) => server.roles.length > 0 && html`<${Meter} share=${used(server, "memoryMiB")} note=${`${size(server.free.memoryMiB)} free`} />`,
   },
   {
     id: "cpus",
     width: [150, 1.5],
     rank: 3,
     title: "Virtual CPUs",
-    draw: (server) => server.roles.length > 0 && html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
+    value: (server) => used(server, "virtualCPUs"),
+    draw: (server) => server.roles.length > 0 && html`<${Meter} share=${used(server, "virtualCPUs")} note=${`${digits(server.free.virtualCPUs)} free`} />`,
   },
   {
     id: "versions",
@@ -74,23 +58,16 @@ const COLUMNS = [
 ];
 
 /** @param {{ view: PoolView }} props */
-const Servers = ({ view }) =>
-  view.servers.size ? html`
-    <${Rows}
-      label="Servers"
-      layout="server-rows"
-      items=${view.list("servers")}
-      columns=${COLUMNS}
-      rowHeight=${56}
-      narrowHeight=${104}
-    />
-  ` : (
-    view.isComplete && html`
-      <${Empty} icon="servers" title="No servers">
-        Create a join token in the settings.
-      <//>
-    `
-  );
+const Servers = ({ view }) => html`
+  <${Table}
+    label="Servers"
+    items=${view.list("servers")}
+    columns=${COLUMNS}
+    rowHeight=${56}
+    narrowHeight=${104}
+    empty=${html`<${Empty} icon="servers" title="No servers">Create a join token in the settings.<//>`}
+  />
+`;
 
 /** @param {{ onClose: () => void }} props */
 function RuleDialog({ onClose }) {
@@ -157,6 +134,18 @@ function ChangeRuleDialog({ rule, onClose }) {
   `;
 }
 
+/** @type {Column<API.Rule>[]} */
+const RULE_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  {
+    title: "Status",
+    status: ({ broken }) => (broken.length ? { symbol: "error", tone: "warn", word: "Violated" } : { symbol: "done", tone: "good", word: "Met" }),
+    note: ({ broken }) => broken.length > 0 && `on ${broken.map(({ server }) => server).join(", ")}`,
+  },
+  { title: "Type", value: ({ kind, strength }) => `${kind === "affinity" ? "Affinity" : "Anti-affinity"}, ${strength}` },
+  { title: "Machines", value: ({ machines, tags }) => [...machines, ...tags].join(", ") },
+];
+
 /** @param {{ view: PoolView, canAct: boolean }} props */
 function Rules({ view, canAct }) {
   const [isCreating, setIsCreating] = useState(false);
@@ -172,61 +161,21 @@ function Rules({ view, canAct }) {
           <//>
         `
       }>
-      ${rules.length ? html`
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>Name</th>
-              <th>Effect</th>
-              <th>Machines</th>
-              <th>Now</th>
-              <th>
-                <span class="hidden">Actions</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            ${rules.map((rule) => html`
-              <tr key=${rule.id}>
-                <td>
-                  <b>${rule.name}</b>
-                </td>
-                <td>
-                  ${rule.kind === "affinity" ? "Together" : "Apart"}, ${rule.strength}
-                </td>
-                <td>${[...rule.machines, ...rule.tags].join(", ")}</td>
-                <td>
-                  ${rule.broken.length ? html`
-                    <${Status}
-                      status=${{
-                        symbol: "error",
-                        tone: "warn",
-                        word: `Broken on ${rule.broken.map((breach) => breach.server).join(", ")}`,
-                      }}
-                    />
-                  ` : html`
-                    <${Status} status=${{ symbol: "done", tone: "good", word: "Kept" }} />
-                  `}
-                </td>
-                <td>
-                  ${canAct && html`
-                    <${IconButton} icon="edit" label=${`Change rule ${rule.name}`} onClick=${() => setEdited(rule)} />
-                    <${IconButton}
-                      icon="trash"
-                      label=${`Delete rule ${rule.name}`}
-                      onClick=${() => attempt("delete-rule", [rule.name], () => request("DELETE", `/rules/${part(rule.name)}`))}
-                    />
-                  `}
-                </td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
-      ` : html`
-        <${Empty} icon="migrate" title="No rules">
-          Rules keep machines on the same server, or apart.
-        <//>
-      `}
+      <${Table}
+        label="Rules"
+        items=${rules}
+        columns=${RULE_COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(rule) => canAct && html`
+          <${IconButton} icon="edit" label=${`Change rule ${rule.name}`} onClick=${() => setEdited(rule)} />
+          <${IconButton}
+            icon="trash"
+            label=${`Delete rule ${rule.name}`}
+            onClick=${() => attempt("delete-rule", [rule.name], () => request("DELETE", `/rules/${part(rule.name)}`))}
+          />
+        `}
+        empty=${html`<${Empty} icon="migrate" title="No rules">Rules keep machines on the same server, or apart.<//>`}
+      />
       ${edited && html`<${ChangeRuleDialog} rule=${edited} onClose=${() => setEdited(null)} />`}
       ${isCreating && html`<${RuleDialog} onClose=${() => setIsCreating(false)} />`}
     <//>
@@ -251,7 +200,7 @@ export function ServersScreen() {
       label="Servers and rules"
       tabs=${{
         servers: ["Servers", Servers],
-        rules: [`Rules${broken ? ` (${broken} broken)` : ""}`, Rules],
+        rules: [`Rules${broken ? ` (${broken} violated)` : ""}`, Rules],
         failures: ["Failures", Failures],
         ...(session.account?.seesWholePool && { balance: ["Balance", Balance] }),
       }}

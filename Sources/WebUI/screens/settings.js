@@ -8,8 +8,8 @@ import { duration } from "../base/words.js";
 import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
 import { AvailabilityCard } from "../components/protection.js";
+import { Table } from "../components/table.js";
 import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
 import { RequirementCard } from "./own-second-factor.js";
@@ -92,6 +92,15 @@ function SettingsDialog({ settings, onClose }) {
   `;
 }
 
+/** @type {Column<API.Token>[]} */
+const TOKEN_COLUMNS = [
+  {
+    id: "name", title: "Token", draw: ({ id }) => `Token ${id}`,
+    note: ({ usedBy, expiresAt }) => (usedBy ? `Server ${usedBy}` : html`<span>Until <${Time} at=${expiresAt} /></span>`),
+  },
+  { title: "Status", status: ({ status }) => TOKENS[status] },
+];
+
 /** @param {{ canAct: boolean, index: number }} props */
 function JoinTokens({ canAct, index }) {
   const [secret, setSecret] = useState(/** @type {string} */ (null));
@@ -121,30 +130,18 @@ function JoinTokens({ canAct, index }) {
       <p>
         Each server joins with a token of its own. On the new server, run <code>ovm pool join TOKEN</code>.
       </p>
-      <ul class="devices">
-        ${shown.map((token) => html`
-          <li key=${token.id}>
-            <div>
-              <b>Token ${token.id}</b>
-              <span>
-                ${token.usedBy ? (
-                  `Server ${token.usedBy}`
-                ) : html`
-                  Until <${Time} at=${token.expiresAt} />
-                `}
-              </span>
-            </div>
-            <${Status} status=${TOKENS[token.status]} />
-            ${canAct && token.status === "unused" && html`
-              <${IconButton}
-                icon="trash"
-                label=${`Revoke token ${token.id}`}
-                onClick=${() => attempt("revoke-join-token", [String(token.id)], () => request("DELETE", `/tokens/${part(token.id)}`))}
-              />
-            `}
-          </li>
-        `)}
-      </ul>
+      <${Table}
+        label="Join tokens"
+        items=${shown}
+        columns=${TOKEN_COLUMNS}
+        actions=${(token) => canAct && token.status === "unused" && html`
+          <${IconButton}
+            icon="trash"
+            label=${`Revoke token ${token.id}`}
+            onClick=${() => attempt("revoke-join-token", [String(token.id)], () => request("DELETE", `/tokens/${part(token.id)}`))}
+          />
+        `}
+      />
       ${secret && html`
         <${SecretDialog} title="Join token" text=${`ovm pool join ${secret}`} onClose=${() => setSecret(null)}>
           <p>Run this on the new server within three hours. It is not shown again.</p>

@@ -13,9 +13,9 @@ import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
 import { FileChoice, PACKAGE_FILES, joined, plainName } from "../components/file-choice.js";
-import { Icon, Status } from "../components/icon.js";
 import { Notes } from "../components/network-parts.js";
 import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
+import { Meter, Table } from "../components/table.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
 import { CopyDialog, LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
@@ -79,17 +79,11 @@ function UploadDialog({ kind, mayFetch, onClose }) {
   `;
 }
 
-/** @param {{ volume: API.Volume }} props */
-const Used = ({ volume }) => html`
-  ${volume.machines.map((name, index) => html`
-    ${index > 0 && ", "}
-    <a key=${name} href=${`/ui/vms/${part(name)}`}>
-      ${name}
-    </a>
-  `)}
-  ${volume.template && `template ${volume.template}`}
-  ${!volume.machines.length && !volume.template && (formerUse(volume) || "–")}
-`;
+/** @param {API.Volume} volume */
+function usedBy({ machines, template }) {
+  if (!machines.length) return template && `template ${template}`;
+  return machines.map((name, index) => html`${index > 0 && ", "}<a href=${`/ui/vms/${part(name)}`}>${name}</a>`);
+}
 
 /** @param {API.Volume} volume */
 const isDeletable = (volume) =>
@@ -133,6 +127,13 @@ async function makeDisks({ file, made }, form) {
   }
 }
 
+/** @type {Column<API.Volume>[]} */
+const PACKAGE_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause }) => cause },
+  { title: "Content", draw: ({ contents }) => (contents ? count(contents.members.length, "disk image") : "Being inspected") },
+];
+
 /**
  * Uploaded disk images and OVA files, from which people make disks and templates.
  * @param {{ view: PoolView, canAct: boolean }} props
@@ -147,32 +148,27 @@ function Packages({ view, canAct }) {
     <h3>Uploaded disk images</h3>
     <p class="note">Make a machine, a template or a disk from them. Afterwards you can delete them.</p>
     <${Notes} notes=${notes} onDismiss=${() => setNotes(null)} />
-    <ul class="devices">
-      ${files.map((file) => html`
-        <li key=${file.id}>
-          <${Icon} name="upload" />
-          <div>
-            <b>${file.name}</b>
-            <span>${file.contents ? count(file.contents.members.length, "disk image") : "Being inspected"}</span>
-          </div>
-          <${Status} status=${storageStatus(file.status)} note=${withRemedy(file.cause, file.remedy)} />
-          ${canAct && file.status === "ready" && html`
-            <a class="button small" href=${`/ui/new-machine?from=import&package=${part(file.name)}`}>
-              Make a machine
-            </a>
-            <${Button} kind="small" onClick=${() => setOriginal(file)}>
-              Make a template
-            <//>
-            <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
-              Make a disk
-            <//>
-          `}
-          ${canAct && isDeletable(file) && html`
-            <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => setDialog({ file })} />
-          `}
-        </li>
-      `)}
-    </ul>
+    <${Table}
+      label="Uploaded images"
+      items=${files}
+      columns=${PACKAGE_COLUMNS}
+      actions=${(file) => html`
+        ${canAct && file.status === "ready" && html`
+          <a class="button small" href=${`/ui/new-machine?from=import&package=${part(file.name)}`}>
+            Make a machine
+          </a>
+          <${Button} kind="small" onClick=${() => setOriginal(file)}>
+            Make a template
+          <//>
+          <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
+            Make a disk
+          <//>
+        `}
+        ${canAct && isDeletable(file) && html`
+          <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => setDialog({ file })} />
+        `}
+      `}
+    />
     ${original && html`<${TemplateImportDialog} file=${original} onNotes=${setNotes} onClose=${() => setOriginal(null)} />`}
     ${dialog?.made && html`
       <${FormDialog}
@@ -209,6 +205,15 @@ function BackUpDialog({ volume, onClose }) {
     <//>
   `;
 }
+
+/** @type {Column<API.Volume>[]} */
+const VOLUME_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name },
+  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause, kind, approved }) => [cause, kind === "iso" && !approved && "not approved"] },
+  { title: "Size", kind: "number", value: ({ sizeMiB }) => sizeMiB || undefined, format: size },
+  { title: "Used by", value: ({ machines, template }) => machines[0] ?? template, draw: usedBy },
+  { title: "Repository", value: ({ repository }) => repository },
+];
 
 /** @param {{ view: PoolView, kind: "disk" | "iso", canAct: boolean, canApprove: boolean, run: Run }} props */
 function Volumes({ view, kind, canAct, canApprove, run }) {
@@ -257,45 +262,18 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         `)
       }>
       ${kind === "disk" && html`<${Moves} view=${view} begun=${begun} canAct=${canAct} />`}
-      ${volumes.length ? html`
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>Name</th>
-              <th>Status</th>
-              <th class="number">Size</th>
-              <th>Used by</th>
-              <th>Repository</th>
-              <th>
-                <span class="hidden">Actions</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            ${volumes.map((volume) => html`
-              <tr key=${volume.id}>
-                <td>
-                  <b>${volume.name}</b>
-                </td>
-                <td>
-                  <${Status} status=${storageStatus(volume.status)} note=${withRemedy(volume.cause, volume.remedy)} />
-                  ${kind === "iso" && !volume.approved && html`<span class="badge">not approved</span>`}
-                </td>
-                <td class="number">${volume.sizeMiB ? size(volume.sizeMiB) : "–"}</td>
-                <td>
-                  <${Used} volume=${volume} />
-                </td>
-                <td>${volume.repository}</td>
-                <td><${Menu} label=${`Actions for ${volume.name}`} items=${menu(volume)} isHidden=${!canAct} /></td>
-              </tr>
-            `)}
-          </tbody>
-        </table>
-      ` : html`
-        <${Empty} icon="storage" title=${`No ${title}`}>
-          ${kind === "iso" ? "Upload one, then install a machine from it." : "New machines get their disks by themselves."}
-        <//>
-      `}
+      <${Table}
+        label="Volumes"
+        items=${volumes}
+        columns=${VOLUME_COLUMNS}
+        textOf=${({ name, repository, machines }) => [name, repository, ...machines].join(" ")}
+        actions=${(volume) => html`<${Menu} label=${`Actions for ${volume.name}`} items=${menu(volume)} isHidden=${!canAct} />`}
+        empty=${html`
+          <${Empty} icon="storage" title=${`No ${title}`}>
+            ${kind === "iso" ? "Upload one, then install a machine from it." : "New machines get their disks by themselves."}
+          <//>
+        `}
+      />
       ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} />`}
       ${dialog?.isSaving && html`<${BackUpDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog?.isUpload && html`
@@ -343,6 +321,15 @@ const Disks = (properties) => html`<${Volumes} kind="disk" ...${properties} /><$
 /** @param {object} properties */
 const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
 
+/** @type {Column<API.Template>[]} */
+const TEMPLATE_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, note: ({ description }) => description },
+  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause }) => cause },
+  { title: "CPUs", kind: "number", value: ({ virtualCPUs }) => virtualCPUs },
+  { title: "Memory", kind: "number", value: ({ memoryMiB }) => memoryMiB, format: size },
+  { title: "Disks", kind: "number", value: ({ disks }) => disks.length },
+];
+
 /** @param {{ view: PoolView, canAct: boolean, canApprove: boolean, run: Run }} props */
 function Templates({ view, canAct, canApprove, run }) {
   const [dialog, setDialog] = useState(/** @type {string} */ (null));
@@ -355,6 +342,19 @@ function Templates({ view, canAct, canApprove, run }) {
     const details = html`<${Names} names=${disks.map((disk) => `${disk.name} (${size(disk.sizeMiB)})`)} />`;
     attempt("delete-template", [name], () => request("DELETE", `/templates/${part(name)}`), { details });
   };
+  /** @param {API.Template} template */
+  const menu = (template) => [
+    template.status === "ready" && ["New machine", "plus", () => go(`/ui/new-machine?template=${part(template.name)}`)],
+    (canApprove || !template.approved) &&
+      ["Change", "edit", () => run(get(`/templates/${part(template.name)}`).then(setEdited))],
+    canApprove &&
+      !template.approved && [
+        "Approve for everybody",
+        "done",
+        () => run(request("PATCH", `/templates/${part(template.name)}`, { body: { approved: true } })),
+      ],
+    menuItem("delete-template", () => remove(template)),
+  ];
   return html`
     <${Card}
       title="Templates"
@@ -370,42 +370,14 @@ function Templates({ view, canAct, canApprove, run }) {
           </span>
         `
       }>
-      ${templates.length ? html`
-        <ul class="devices">
-          ${templates.map((template) => html`
-            <li key=${template.id}>
-              <${Icon} name="machines" />
-              <div>
-                <b>${template.name}</b>
-                <span>${template.description || `${size(template.memoryMiB)} of memory, ${count(template.disks.length, "disk")}`}</span>
-              </div>
-              ${!template.approved && html`<span class="badge">not approved</span>`}
-              <${Status} status=${storageStatus(template.status)} note=${withRemedy(template.cause, template.remedy)} />
-              ${canAct && html`
-                <${Menu}
-                  label=${`Actions for ${template.name}`}
-                  items=${[
-                    template.status === "ready" && ["New machine", "plus", () => go(`/ui/new-machine?template=${part(template.name)}`)],
-                    (canApprove || !template.approved) &&
-                      ["Change", "edit", () => run(get(`/templates/${part(template.name)}`).then(setEdited))],
-                    canApprove &&
-                      !template.approved && [
-                        "Approve for everybody",
-                        "done",
-                        () => run(request("PATCH", `/templates/${part(template.name)}`, { body: { approved: true } })),
-                      ],
-                    menuItem("delete-template", () => remove(template)),
-                  ]}
-                />
-              `}
-            </li>
-          `)}
-        </ul>
-      ` : html`
-        <${Empty} icon="machines" title="No templates">
-          Upload a disk image, or make one from a machine.
-        <//>
-      `}
+      <${Table}
+        label="Templates"
+        items=${templates}
+        columns=${TEMPLATE_COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(template) => html`<${Menu} label=${`Actions for ${template.name}`} items=${menu(template)} isHidden=${!canAct} />`}
+        empty=${html`<${Empty} icon="machines" title="No templates">Upload a disk image, or make one from a machine.<//>`}
+      />
       <${Packages} view=${view} canAct=${canAct} />
       ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => setDialog(null)} />`}
       ${edited && html`<${TemplateSettingsDialog} template=${edited} onClose=${() => setEdited(null)} />`}
@@ -413,6 +385,28 @@ function Templates({ view, canAct, canApprove, run }) {
     <//>
   `;
 }
+
+/** @param {API.Repository} repository */
+const usedShare = ({ capacityMiB, freeMiB = 0 }) => (capacityMiB ? 1 - freeMiB / capacityMiB : undefined);
+
+/** @type {Column<API.Repository>[]} */
+const REPOSITORY_COLUMNS = [
+  { id: "name", title: "Name", value: ({ name }) => name, note: ({ location }) => location },
+  { title: "Status", status: ({ status }) => storageStatus(status) },
+  {
+    title: "Servers",
+    draw: ({ servers }) => (servers.length > 4 ? html`<span title=${servers.join(", ")}>${count(servers.length, "server")}</span>` : servers.join(", ")),
+  },
+  {
+    title: "Usage", value: usedShare,
+    draw: (one) => Boolean(one.capacityMiB) && html`<${Meter} share=${usedShare(one)} note=${`${size(one.freeMiB)} of ${size(one.capacityMiB)} free`} />`,
+  },
+  {
+    title: "Allocated", kind: "number", value: ({ allocatedMiB }) => allocatedMiB, format: size,
+    note: ({ allocatedMiB, capacityMiB, overcommitPercent }) =>
+      allocatedMiB !== undefined && capacityMiB && `${percent(allocatedMiB / capacityMiB)}, limit ${overcommitPercent} %`,
+  },
+];
 
 /** @param {{ view: PoolView, canApprove: boolean }} props */
 function Repositories({ view, canApprove }) {
@@ -428,43 +422,14 @@ function Repositories({ view, canApprove }) {
           <//>
         `
       }>
-      ${repositories.length ? html`
-        <ul class="devices">
-          ${repositories.map((repository) => {
-            const used = repository.capacityMiB ? 1 - repository.freeMiB / repository.capacityMiB : 0;
-            const names = repository.servers.join(", ") || "no server";
-            return html`
-              <li key=${repository.id}>
-                <${Icon} name="storage" />
-                <div>
-                  <b>${repository.name}</b>
-                  <span title=${names}>
-                    ${repository.location}, on ${repository.servers.length > 4 ? count(repository.servers.length, "server") : names}
-                  </span>
-                  ${repository.allocatedMiB !== undefined && html`
-                    <span>
-                      ${size(repository.allocatedMiB)} allocated: ${percent(repository.allocatedMiB / repository.capacityMiB)} of at most${" "}
-                      ${repository.overcommitPercent} %
-                    </span>
-                  `}
-                </div>
-                <span class="load">
-                  <span class="share">
-                    <span style=${{ width: `${100 * used}%` }}></span>
-                  </span>
-                  <span>${percent(used)}</span>
-                  <small>${size(repository.freeMiB)} of ${size(repository.capacityMiB)} free</small>
-                </span>
-                <${RepositoryMenu} repository=${repository} isHidden=${!canApprove} />
-              </li>
-            `;
-          })}
-        </ul>
-      ` : html`
-        <${Empty} icon="storage" title="No repositories">
-          A repository is a folder or a volume group with the disks of machines.
-        <//>
-      `}
+      <${Table}
+        label="Repositories"
+        items=${repositories}
+        columns=${REPOSITORY_COLUMNS}
+        textOf=${({ name }) => name}
+        actions=${(repository) => html`<${RepositoryMenu} repository=${repository} isHidden=${!canApprove} />`}
+        empty=${html`<${Empty} icon="storage" title="No repositories">A repository is a folder or a volume group with the disks of machines.<//>`}
+      />
       ${isAdding && html`
         <${FormDialog}
           title="Add a repository"
@@ -524,16 +489,16 @@ export function StorageScreen() {
     canApprove: mayAct(session, "manager") && !view.blockedReason,
   };
   return html`
-    <${Heading} title="Storage" note=${view.isComplete && count(view.volumes.size, "file")} />
+    <${Heading} title="Storage" note=${view.isComplete && count(view.repositories.size, "repository", "repositories")} />
     <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
     <${Uploads} />
     <${Tabs}
       label="Storage"
       tabs=${{
-        templates: ["Templates", Templates],
-        images: ["ISO files", Images],
-        disks: ["Disks", Disks],
         repositories: ["Repositories", Repositories],
+        disks: ["Disks", Disks],
+        images: ["ISO files", Images],
+        templates: ["Templates", Templates],
       }}
       view=${view}
       run=${run}

@@ -7,9 +7,8 @@ import { mayAct, useSession } from "../base/session.js";
 import { count, digits, duration, principalName, taskStatus, taskWord, withRemedy } from "../base/words.js";
 import { Button, Empty, Heading, Progress, Time } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
-import { Status } from "../components/icon.js";
 import { SERVER_TASKS } from "../components/maintenance.js";
-import { Rows } from "../components/rows.js";
+import { Table } from "../components/table.js";
 
 /** @param {API.Task} task */
 const isOpen = (task) => task.status === "running" || task.status === "waiting";
@@ -50,7 +49,7 @@ export function pageOf(task, view) {
   if (task.kind === "reboot-pool" || task.kind === "balance") return "/ui/servers";
   if (SERVER_TASKS.has(task.kind)) return view.named("servers", task.target) && `/ui/servers/${part(task.target)}`;
   if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
-  if (task.kind.endsWith("-template")) return "/ui/storage";
+  if (task.kind.endsWith("-template")) return "/ui/storage?tab=templates";
   if (task.kind.endsWith("-volume")) {
     const volume = view.named("volumes", task.target);
     return volume && `/ui/storage?tab=${TABS[volume.kind] ?? "disks"}`;
@@ -74,23 +73,8 @@ export function TasksScreen() {
   const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
   /** @type {Column<API.Task>[]} */
   const columns = [
-    {
-      id: "name",
-      width: [130, 1.2],
-      title: "Task",
-      draw: (task, tabindex) => {
-        const words = `${taskWord(task.kind)} ${task.target}`;
-        const page = pageOf(task, view);
-        return page ? html`
-          <a href=${page} tabindex=${tabindex}>
-            ${words}
-          </a>
-        ` : html`
-          <span>${words}</span>
-        `;
-      },
-    },
-    { id: "status", title: "Status", width: [110], draw: (task) => html`<${Status} status=${taskStatus(task.status)} />` },
+    { id: "name", title: "Task", width: [130, 1.2], value: (task) => `${taskWord(task.kind)} ${task.target}`, link: (task) => pageOf(task, view) },
+    { id: "status", title: "Status", width: [110], status: (task) => taskStatus(task.status) },
     {
       id: "cause",
       width: [110, 2],
@@ -105,12 +89,13 @@ export function TasksScreen() {
           <span title=${withRemedy(task.cause, task.remedy)}>${withRemedy(task.cause, task.remedy)}</span>
         `,
     },
-    { id: "who", title: "By", width: [90], rank: 2, draw: (task) => principalName(task.principal) },
+    { id: "who", title: "By", width: [90], rank: 2, value: (task) => principalName(task.principal) },
     {
       id: "time",
       width: [150],
       rank: 1,
       title: "Started",
+      value: (task) => task.startedAt,
       draw: (task) => html`
         <span>
           <${Time} at=${task.startedAt} />${" "}
@@ -121,7 +106,7 @@ export function TasksScreen() {
     {
       id: "action",
       width: [80],
-      title: html`<span class="hidden">Action</span>`,
+      title: "Action",
       kind: "action",
       draw: (task) =>
         mayAct(session, "user") && !view.blockedReason && isCancellable(task) ? html`
@@ -152,12 +137,12 @@ export function TasksScreen() {
         `)}
       </div>
     </div>
-    ${shown.length ? html`
-      <${Rows} label="Tasks" layout="task-rows" items=${shown} columns=${columns} />
-    ` : (
-      view.isComplete && !view.lacks("tasks") && html`
-        <${Empty} icon="tasks" title="No tasks">Starts, stops and migrations appear here.<//>
-      `
-    )}
+    <${Table}
+      label="Tasks"
+      items=${view.isComplete && !view.lacks("tasks") ? shown : undefined}
+      columns=${columns}
+      rowHeight=${44}
+      empty=${html`<${Empty} icon="tasks" title="No tasks">Starts, stops and migrations appear here.<//>`}
+    />
   `;
 }

@@ -70,15 +70,27 @@ type Run = (sent: Promise<unknown>) => Promise<void>;
 type Look = { word: string; symbol: string; tone: string };
 /** An entry of a menu: word, icon, action, kind, explanation. */
 type MenuItem = [string, string, () => unknown, string?, string?];
-/** The tab key reaches only the active row, so `draw` gets the tabindex for its links. Without `width`, the style sheet has it. */
+/** A column of a `Table`. It needs one of `value`, `status` and `draw`. A cell without content shows a dash. */
 type Column<Item> = {
-  id: string;
-  title: Drawing;
-  draw: (item: Item, tabindex: number) => Drawing;
+  /** The column `name` stands out. */
+  id?: string;
+  title: string;
+  kind?: "number" | "time" | "condition" | "action";
+  /** The cell shows it, and the heading sorts by it. */
+  value?: (item: Item) => string | number | undefined;
+  format?: (amount: number) => string;
+  link?: (item: Item) => string | undefined;
+  status?: (item: Item) => Look | undefined;
+  /** The tab key reaches only the active row of a long list, so `draw` gets the tabindex for its links. */
+  draw?: (item: Item, tabindex?: number) => Drawing;
+  /** Small lines below the content. */
+  note?: (item: Item) => Drawing | Drawing[];
+  /** Whether the heading sorts. By default it does with `value` or `status`. */
   sort?: boolean;
-  kind?: string;
-  /** The least width in pixels, and the share of the remaining room. */
-  width: [least: number, share?: number];
-  /** A list without room leaves out the columns with the highest numbers. A column without a number always stays. */
+  /** For rows of a fixed height: the least width in pixels, and the share of the remaining room. */
+  width?: [least: number, share?: number];
+  /** Such a list without room leaves out the columns with the highest numbers. A column without a number always stays. */
   rank?: number;
+  /** A phone shows the name, the status, the action, and this column. */
+  isOnPhone?: boolean;
 };

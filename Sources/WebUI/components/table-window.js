@@ -1,7 +1,7 @@
-// A table that draws only the rows in view. A pool can have 10,000 machines, and a whole table of them takes seconds.
+// The form of `Table` that draws only the rows in view. A pool can have 10,000 machines, and a whole table of them takes seconds.
 import { Component, html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../base/preact.js";
 import { blur } from "../base/route.js";
-import { Icon } from "./icon.js";
+import { drawCell, drawHeading } from "./table-cells.js";
 
 /** Rows above and below the window, so that fast scrolling shows no gaps. */
 const SPARE = 6;
@@ -29,8 +29,13 @@ const [BOX, GAP, EDGES] = [18, 16, 36];
 /** The width of the last table. So a new table draws the right columns at once. */
 let usualWidth = Infinity;
 
+/** @param {Column<Listed>} column */
+const leastOf = (column) => column.width?.[0] ?? 100;
+/** @param {Column<Listed>} column */
+const isOnPhone = (column) => column.isOnPhone || ["name", "status", "action"].includes(column.id ?? "");
+
 /**
- * The columns that have room in the table. On a phone, the style sheet chooses the cells.
+ * The columns that have room in the table.
  * @param {Ref<HTMLElement>} table @param {Column<Listed>[]} all @param {boolean} hasBoxes @param {boolean} isNarrow
  */
 function useFittingColumns(table, all, hasBoxes, isNarrow) {
@@ -40,18 +45,18 @@ function useFittingColumns(table, all, hasBoxes, isNarrow) {
     observer.observe(table.current);
     return () => observer.disconnect();
   }, []);
-  let needed = all.reduce((sum, column) => sum + column.width[0] + GAP, EDGES + (hasBoxes ? BOX : -GAP));
+  let needed = all.reduce((sum, column) => sum + leastOf(column) + GAP, EDGES + (hasBoxes ? BOX : -GAP));
   const left = /** @type {Column<Listed>[]} */ ([]);
   for (const column of all.filter(({ rank }) => rank).sort((a, b) => b.rank - a.rank)) {
     if (isNarrow || needed <= width) break;
-    needed -= column.width[0] + GAP;
+    needed -= leastOf(column) + GAP;
     left.push(column);
   }
-  return useMemo(() => all.filter((column) => !left.includes(column)), [all, left.length]);
+  return useMemo(() => all.filter((column) => (isNarrow ? isOnPhone(column) : !left.includes(column))), [all, left.length, isNarrow]);
 }
 
 /** @param {Column<Listed>} column */
-const trackOf = ({ width: [least, share] }) => (share ? `minmax(${least}px, ${share}fr)` : `${least}px`);
+const trackOf = (column) => (column.width?.[1] ? `minmax(${leastOf(column)}px, ${column.width[1]}fr)` : `${leastOf(column)}px`);
 
 /**
  * The first row to draw, and the one after the last.
@@ -132,19 +137,10 @@ class Row extends Component {
     return Object.keys(next).some(isOther);
   }
 
-  /** @param {RowProperties} props @param {number} tabindex */
-  drawCells({ item, columns }, tabindex) {
-    return columns.map((column) => html`
-      <div role="cell" key=${column.id} class=${`${column.kind ?? ""} cell-${column.id}`}>
-        ${column.draw(item, tabindex)}
-      </div>
-    `);
-  }
-
   /** @param {RowProperties} props */
-  render({ item, id, index, height, isActive, isChosen, select }) {
+  render({ item, id, index, height, columns, isActive, isChosen, select }) {
     const tabindex = isActive ? 0 : -1;
-    this.cells ??= this.drawCells(this.props, tabindex);
+    this.cells ??= columns.map((column) => drawCell(column, item, tabindex));
     return html`
       <div
         role="row"
@@ -183,11 +179,10 @@ class Row extends Component {
  * @param {Set<number>} [props.selection]
  * @param {(ids: Set<number>) => void} [props.onSelect]
  * @param {unknown} [props.revision]
- * @param {number} [props.rowHeight]
+ * @param {number} props.rowHeight
  * @param {number} [props.narrowHeight]
- * @param {string} props.layout
  */
-export function Rows({
+export function WindowOfRows({
   label,
   items,
   columns: allColumns,
@@ -196,9 +191,8 @@ export function Rows({
   selection,
   onSelect,
   revision,
-  rowHeight = 44,
+  rowHeight,
   narrowHeight = 64,
-  layout,
 }) {
   /** @type {Ref<HTMLElement>} */
   const body = useRef();
@@ -260,29 +254,12 @@ export function Rows({
   const isAll =
     selection && items.length > 0 && selection.size >= items.length && items.every((item) => selection.has(item.id));
 
-  const head = (/** @type {Column<Listed>} */ column) => {
-    const direction = order?.replace("-", "") === column.id ? (order[0] === "-" ? "descending" : "ascending") : undefined;
-    if (!column.sort)
-      return html`
-        <div role="columnheader" key=${column.id} class=${`${column.kind ?? ""} head-${column.id}`}>
-          ${column.title}
-        </div>
-      `;
-    return html`
-      <div role="columnheader" key=${column.id} class=${`${column.kind ?? ""} head-${column.id}`} aria-sort=${direction ?? "none"}>
-        <button type="button" onClick=${() => onOrder(direction === "ascending" ? `-${column.id}` : column.id)}>
-          ${column.title}
-          ${direction && html`<${Icon} name=${direction === "ascending" ? "up" : "down"} size=${13} />`}
-        </button>
-      </div>
-    `;
-  };
   const shown = items.slice(first, last);
   const elements = useRef(new Map());
   elements.current = assignElements(elements.current, shown.map(idOf));
   return html`
     <div
-      class=${`rows ${layout} ${selection ? "selectable" : ""}`}
+      class="rows windowed"
       style=${{ "--columns": [...(selection ? [`${BOX}px`] : []), ...columns.map(trackOf)].join(" ") }}
       role="table"
       aria-label=${label}
@@ -299,7 +276,7 @@ export function Rows({
               />
             </div>
           `}
-          ${columns.map(head)}
+          ${columns.map((column) => drawHeading(column, order, onOrder))}
         </div>
       </div>
       <div
