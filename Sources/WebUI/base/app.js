@@ -70,6 +70,7 @@ function Screens({ onLogOut }) {
   const warnings = useWarnings();
   const { name } = useSession().account;
   useLayoutEffect(() => runUploads(name), [name]);
+  const leave = () => unlessTyped(() => onLogOut().catch(setRefusal));
   const content = html`
     <${Guard} key=${route.key}>
       ${Screen ? html`
@@ -86,14 +87,14 @@ function Screens({ onLogOut }) {
       ${isFullWindow ? (
         content
       ) : html`
-        <${Layout} openPalette=${setPalette} onLogOut=${() => unlessTyped(() => onLogOut().catch(setRefusal))}>
+        <${Layout} openPalette=${setPalette} onLogOut=${leave}>
           <${ProblemBox} problem=${refusal} title="You are still logged in" onDismiss=${() => setRefusal(null)} />
           <${ProblemBox} problem=${problem} />
           <${Warnings} ...${warnings} />
           ${content}
         <//>
       `}
-      ${palette !== null && html`<${Palette} start=${palette} onClose=${() => setPalette(null)} />`}
+      ${palette !== null && html`<${Palette} start=${palette} onLogOut=${leave} onClose=${() => setPalette(null)} />`}
       <${Question} screen=${`${route.path} ${view.isPast}`} />
       <${DiscardQuestion} />
     <//>

@@ -1,22 +1,28 @@
 // Search and commands in one field: type a name to open it, or a verb to do something.
-import { html, useState } from "../base/preact.js";
+import { html, useEffect, useRef, useState } from "../base/preact.js";
 import { addressFinder } from "../base/addresses.js";
 import { part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { act, allows } from "../base/actions.js";
 import { usePool } from "../base/pool.js";
+import { pressAt } from "../base/press.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { setTheme } from "../base/theme.js";
-import { machineStatus, serverStatus } from "../base/words.js";
+import { machineStatus } from "../base/words.js";
 import { attempt } from "./confirmation.js";
 import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
-import { screensFor } from "./layout.js";
+import { SCREENS, screensFor } from "./layout.js";
+import { COMMANDS, SOURCES } from "./palette-index.js";
 
-const MOST = 12;
+const MOST = 30;
+/** No kind of object may push all others out of the list. */
+const MOST_OF_KIND = 8;
+const SYNONYMS = [["new", "create", "add"], ["delete", "remove"], ["change", "edit"]];
 
-/** @typedef {{ id: string, title: string, icon: string, run: () => unknown, note?: string, status?: Look }} Entry */
+/** @typedef {{ id: string, title: string, icon: string, run: () => unknown, note?: string, status?: Look, isExact?: boolean }} Entry */
+/** @typedef {(typeof SOURCES)[number]} Source */
 
 /**
  * Every word must occur.
@@ -45,8 +51,9 @@ function search(documents, words) {
  */
 function commands(verb, text, words, view) {
   const { word, alias, icon } = ACTIONS[verb];
-  const name = text.trim().split(/\s+/).slice(1).join(" ");
-  const found = search(view.list("machines"), words.slice(1));
+  const length = words.slice(0, 2).join(" ") === word.toLowerCase() ? 2 : 1;
+  const name = text.trim().split(/\s+/).slice(length).join(" ");
+  const found = search(view.list("machines"), words.slice(length));
   const exact = view.named("machines", name) ?? found.find((machine) => machine.name.toLowerCase() === name.toLowerCase());
   const open = (/** @type {API.Machine} */ machine) => go(`/ui/vms/${part(machine.name)}`);
   if (exact && !allows(exact, verb))
@@ -86,61 +93,134 @@ function withAddress(word, view) {
     }));
 }
 
-/** @param {string} text @param {PoolView} view @param {Session} session */
-function entriesFor(text, view, session) {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  /** @type {Entry[]} */
-  const entries = [];
-  const add = (/** @type {Entry} */ entry) => entries.length < MOST && entries.push(entry);
-  /** @type {Entry[]} */
-  const screens = screensFor(session).map(([path, word, icon]) => ({
-    id: `go ${path}`,
-    title: word,
-    note: "Open",
+/**
+ * The typed words that begin no word of these texts.
+ * @param {string[]} words @param {Array<string | undefined>} texts
+ */
+function beside(words, ...texts) {
+  const known = texts.join(" ").toLowerCase().split(" ").flatMap((word) => SYNONYMS.find((group) => group.includes(word)) ?? word);
+  return words.filter((word) => !known.some((one) => one.startsWith(word)));
+}
+
+/** @param {Session} session @param {string} screen */
+const hasScreen = (session, screen) => screensFor(session).some(([path]) => path === screen);
+/** @param {Session} session */
+const sourcesFor = (session) => SOURCES.filter(({ screen, reader = "viewer" }) => hasScreen(session, screen) && mayAct(session, reader));
+/** @param {API.Account["role"]} role @param {PoolView} view @param {Session} session */
+const mayNow = (role, view, session) => mayAct(session, role) && (role === "viewer" || !view.blockedReason);
+
+/**
+ * Reads the objects that the stream lacks, once, when somebody types. A list that fails stays out; its screen shows the cause.
+ * @param {string} text @param {PoolView} view @param {Session} session
+ * @returns {(source: Source) => Array<{ name: string }>}
+ */
+function useObjects(text, view, session) {
+  const [lists, setLists] = useState(new Map());
+  const asked = useRef(new Set()).current;
+  useEffect(() => {
+    for (const source of view.isPast ? [] : sourcesFor(session)) {
+      if (asked.has(source) || !(source.readFor ?? /\S/).test(text)) continue;
+      asked.add(source);
+      source.read?.().then((items) => setLists((old) => new Map(old).set(source, items)), () => {});
+    }
+  }, [text]);
+  return (source) => source.list?.(view) ?? lists.get(source) ?? [];
+}
+
+/** @param {Source} source @param {Array<{ name: string }>} items @param {string[]} words @returns {Entry[]} */
+function objects({ noun, also, icon, status, page }, items, words) {
+  const rest = words.filter((word) => word.length < 2 || beside([word], `${noun}s`, also).length);
+  const found = [words, ...(rest.length < words.length ? [rest] : [])].flatMap((wanted) => search(items, wanted).slice(0, MOST_OF_KIND));
+  return [...new Set(found)].map((item) => ({
+    id: `${page(item)} ${item.name}`,
+    title: item.name,
+    note: noun,
     icon,
-    run: () => go(`/ui/${path}`),
+    status: status?.(item),
+    isExact: [words.join(" "), rest.join(" ")].includes(item.name.toLowerCase()),
+    run: () => go(page(item)),
   }));
+}
+
+/**
+ * The actions that the words name. If an object has exactly a typed name, no other object of its kind is offered.
+ * @param {Source} source @param {Array<{ name: string }>} items @param {string[]} words @param {(role: API.Account["role"]) => boolean} may
+ * @returns {Entry[]}
+ */
+function objectCommands({ noun, also, icon, page, menuOf, writer = "administrator", commands: all = [] }, items, words, may) {
+  const exact = items.filter(({ name }) => words.includes(name.toLowerCase()));
+  return all.flatMap((command) => {
+    const { menu, button, title = menu ?? button, role = writer, when = () => true } = command;
+    const others = beside(words, title, command.also);
+    if (!words.some((word) => word.length > 2 && !others.includes(word)) || !may(role)) return [];
+    const rest = beside(others, noun, also);
+    const named = search(exact, rest);
+    return (named.length ? named : search(items, rest)).filter((item) => when(item)).slice(0, MOST_OF_KIND).map((item) => {
+      const names = menu ? [menuOf?.(item) ?? `Actions for ${item.name}`, menu] : button ? [button.replace("%", item.name)] : [];
+      const run = () => pressAt(page(item) + (command.page ?? ""), names, command);
+      return { id: `${title} ${page(item)}`, title: `${title}: ${item.name}`, note: noun, icon, isExact: named.length > 0, run };
+    });
+  });
+}
+
+/** @param {string[]} words @param {PoolView} view @param {Session} session @returns {Entry[]} */
+const poolCommands = (words, view, session) =>
+  COMMANDS.flatMap((command) => {
+    const { button, title = button ?? "", also, page, role = "viewer", when = () => true } = command;
+    const [path, note, icon = "right"] = SCREENS.find(([screen]) => screen === page.split("?")[0]) ?? [];
+    if (beside(words, title, also).length || !mayNow(role, view, session) || !when(session) || (path && !hasScreen(session, path))) return [];
+    return [{ id: title, title, note, icon, run: () => pressAt(`/ui/${page}`, button ? [button] : [], command) }];
+  });
+
+/**
+ * @param {string} text @param {PoolView} view @param {Session} session @param {ReturnType<typeof useObjects>} itemsOf
+ * @param {() => void} onLogOut
+ * @returns {Entry[]}
+ */
+function entriesFor(text, view, session, itemsOf, onLogOut) {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  const screens = screensFor(session).map(([path, title, icon]) => ({ id: `go ${path}`, title, note: "Open", icon, run: () => go(`/ui/${path}`) }));
   if (!words.length) return screens;
   const verb = /** @type {MachineAction[]} */ (Object.keys(ACTIONS)).find((action) => {
     const { needs, word, alias } = ACTIONS[action];
-    return needs && words.length > 1 && [word.toLowerCase(), alias].some((known) => known?.startsWith(words[0]));
+    return needs && [word.toLowerCase(), alias].some((known) => known?.startsWith(words[0]));
   });
-  if (verb && !view.blockedReason && mayAct(session, "user")) commands(verb, text, words, view).forEach(add);
-  /**
-   * @template {"servers" | "machines"} K
-   * @param {K} kind @param {string} path @param {string} icon @param {(document: Documents[K]) => Look} status
-   */
-  const open = (kind, path, icon, status) => {
-    for (const document of search(view.list(kind), words).slice(0, MOST))
-      add({
-        id: `${kind} ${document.id}`,
-        title: document.name,
-        icon,
-        status: status(document),
-        run: () => go(`/ui/${path}/${part(document.name)}`),
-      });
-  };
-  screens.filter((screen) => matches(screen.title, words)).forEach(add);
-  open("servers", "servers", "servers", (server) => serverStatus(server.status));
-  open("machines", "vms", "machines", machineStatus);
-  if (words.length === 1) withAddress(words[0], view).forEach(add);
-  for (const theme of ["light", "dark", "system"]) {
-    if (matches(`theme ${theme}`, words))
-      add({ id: theme, title: `Theme: ${theme}`, icon: "theme", run: () => setTheme(theme) });
-  }
-  if (mayAct(session, "user") && matches("new machine create", words))
-    add({ id: "new", title: "New machine", icon: "plus", run: () => go("/ui/new-machine") });
-  return entries;
+  const power = verb && mayNow("user", view, session) ? commands(verb, text, words, view) : [];
+  const sources = sourcesFor(session);
+  const found = [
+    ...sources.flatMap((source) => objects(source, itemsOf(source), words)),
+    ...sources.flatMap((source) => objectCommands(source, itemsOf(source), words, (role) => mayNow(role, view, session))),
+  ];
+  const own = [
+    ...["light", "dark", "system"].map((theme) => ({ id: theme, title: `Theme: ${theme}`, icon: "theme", run: () => setTheme(theme) })),
+    { id: "log out", title: "Log out", icon: "close", run: onLogOut },
+  ];
+  const general = [...poolCommands(words, view, session), ...own.filter(({ title }) => !beside(words, title).length)];
+  // "web" means web01 rather than the webhook.
+  const isNamed = (/** @type {Entry} */ entry) => entry.title.toLowerCase().startsWith(words.join(" "));
+  return [...new Set([
+    ...(words.length > 1 ? power : []),
+    ...screens.filter(({ title }) => matches(title, words)),
+    ...found.filter(({ isExact }) => isExact),
+    ...[...general.filter(({ run }) => run !== onLogOut), ...found].filter(isNamed),
+    ...general,
+    ...(words.length === 1 ? withAddress(words[0], view) : []),
+    ...found,
+    ...power,
+  ])].slice(0, MOST);
 }
 
-/** @param {{ onClose: () => void, start: string }} props */
-export function Palette({ onClose, start }) {
+/** @param {{ onClose: () => void, onLogOut: () => void, start: string }} props */
+export function Palette({ onClose, onLogOut, start }) {
   const view = usePool();
   const session = useSession();
   const [text, setText] = useState(start);
-  const [position, setPosition] = useState(0);
-  const entries = entriesFor(text, view, session);
-  const chosen = Math.min(position, entries.length - 1);
+  // A list that arrives late must not move the choice to another entry.
+  const [chosenId, setChosenId] = useState("");
+  const entries = entriesFor(text, view, session, useObjects(text, view, session), onLogOut);
+  const chosen = Math.max(0, entries.findIndex(({ id }) => id === chosenId));
+  const setPosition = (/** @type {number} */ index) => setChosenId(entries[index]?.id ?? "");
+  useEffect(() => void document.getElementById(`palette-${chosen}`)?.scrollIntoView({ block: "nearest" }), [chosen]);
   const run = (/** @type {Entry} */ entry) => {
     onClose();
     entry.run();
@@ -167,13 +247,13 @@ export function Palette({ onClose, start }) {
           aria-expanded="true"
           aria-controls="palette-list"
           aria-activedescendant=${entries[chosen] ? `palette-${chosen}` : undefined}
-          placeholder="web01, stop web01, tasks …"
+          placeholder="web01, stop web01, new user …"
           autocomplete="off"
           spellcheck=${false}
           value=${text}
           onInput=${(event) => {
             setText(event.target.value);
-            setPosition(0);
+            setChosenId("");
           }}
           onKeyDown=${press}
         />
@@ -190,13 +270,14 @@ export function Palette({ onClose, start }) {
             onClick=${() => run(entry)}>
             <${Icon} name=${entry.icon} />
             <span>${entry.title}</span>
-            ${entry.status ? html`<${Status} status=${entry.status} />` : html`<small>${entry.note}</small>`}
+            ${entry.status && html`<${Status} status=${entry.status} />`}
+            ${entry.note && html`<small>${entry.note}</small>`}
           </li>
         `)}
       </ul>
       ${!entries.length && html`
         <p class="nothing">
-          Nothing matches. Names of machines and servers, IP and MAC addresses, screens, and commands such as “stop web01” work.
+          Nothing matches. Type a name, an IP or MAC address, a setting, or a command such as “stop web01”.
         </p>
       `}
     <//>
