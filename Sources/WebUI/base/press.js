@@ -2,7 +2,7 @@
 import { go } from "./route.js";
 
 const STEP = 50;
-const TIMEOUT = 5000;
+const TIMEOUT = 15_000;
 
 /** @param {string} name @param {string} [card] the title of the card that has the button */
 function buttonNamed(name, card) {

@@ -15,7 +15,7 @@ import { Table } from "./table.js";
 
 /** @type {Record<API.BackupResult["status"] | "unplanned" | "passed", Look>} */
 export const BACKUP_LOOKS = {
-  overdue: { word: "Too old", symbol: "error", tone: "bad" },
+  overdue: { word: "Overdue", symbol: "error", tone: "bad" },
   failed: { word: "Failed", symbol: "error", tone: "bad" },
   unplanned: { word: "No plan", symbol: "unknown", tone: "warn" },
   none: { word: "No backup yet", symbol: "clock", tone: "quiet" },
@@ -30,7 +30,7 @@ const STATE_LOOKS = {
   unverified: { word: "Not yet verified", symbol: "clock", tone: "quiet" },
   damaged: { word: "Damaged", symbol: "error", tone: "bad" },
 };
-const CONSISTENCIES = { "crash-consistent": "as after a power cut", frozen: "file systems frozen", "powered-off": "machine was off" };
+const CONSISTENCIES = { "crash-consistent": "crash-consistent", frozen: "file systems frozen", "powered-off": "machine was off" };
 
 /** @param {API.Task} task */
 const isAboutBackups = (task) => /back-?up|restore/.test(task.kind);
@@ -59,7 +59,7 @@ export function BackupTasks({ view, target }) {
   const failed = tasks[0]?.status === "failed" && tasks[0].id !== dismissed ? tasks[0] : undefined;
   const open = tasks.filter(isOpen).slice(0, 8);
   /** @param {API.Task} task */
-  const cancel = ({ id }) => attempt("cancel-task", [String(id)], () => request("DELETE", `/tasks/${part(id)}`));
+  const cancel = ({ id, kind, target }) => attempt("cancel-task", [`“${taskWord(kind)} ${target}”`], () => request("DELETE", `/tasks/${part(id)}`));
   return html`
     <${ProblemBox}
       title=${failed && `${taskWord(failed.kind)} ${failed.target}: failed`}
@@ -165,7 +165,7 @@ function TestDialog({ backup, onBegun, onClose }) {
     <${FormDialog} title=${`Test a backup of ${backup.vm}`} action="Test" onClose=${onClose} onSubmit=${submit}>
       <p>The pool restores a copy, starts it without a network, and deletes it again. The test passes when qemu-ga answers, or when the console shows a text.</p>
       <${Field} label="Text on the console" name="text" data-focus help="Optional. By default that of the machine's plan, or login:" />
-      <${Field} label="Time limit in seconds" name="seconds" type="number" min="1" max="3600" help="Optional. By default that of the machine's plan, or 300." />
+      <${Field} label="Timeout in seconds" name="seconds" type="number" min="1" max="3600" help="Optional. By default that of the machine's plan, or 300." />
       <${RepositoryField} standard="The former one" />
       ${box}
     <//>

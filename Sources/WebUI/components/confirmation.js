@@ -8,9 +8,9 @@ import { Field, FormDialog } from "./dialog.js";
 const MOST_NAMES = 200;
 /** @type {Record<string, [string, string, API.StopMachine]>} */
 const WAYS = {
-  guest: ["Ask the guest to shut down", "It takes as long as it needs.", {}],
-  timeout: ["Ask, and switch off after 60 seconds", "For guests that do not always answer.", { timeoutSeconds: 60 }],
-  force: ["Switch off now", "Like pulling the plug. Data that was not written is lost.", { force: true }],
+  guest: ["Shut down gracefully", "It takes as long as it needs.", {}],
+  timeout: ["Shut down, with force after 60 seconds", "For guests that do not always answer.", { timeoutSeconds: 60 }],
+  force: ["Force off", "Like pulling the plug. Data that was not written is lost.", { force: true }],
 };
 
 /** @param {{ names: string[] }} props */

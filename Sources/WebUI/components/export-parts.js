@@ -70,7 +70,7 @@ export function Exports({ view, machine }) {
   /** @param {API.Volume} file */
   const remove = ({ name }) => attempt("delete-export", [name], () => request("DELETE", `/volumes/${part(name)}`));
   /** @param {number} id */
-  const cancel = (id) => attempt("cancel-task", [String(id)], () => request("DELETE", `/tasks/${part(id)}`));
+  const cancel = (id) => attempt("cancel-task", [`“Export ${view.tasks.get(id)?.target}”`], () => request("DELETE", `/tasks/${part(id)}`));
   /** @param {API.Volume} file */
   const taskOf = (file) => (file.status === "making" ? view.tasks.get(file.export?.task ?? 0) : undefined);
   /** @param {API.Volume} file */

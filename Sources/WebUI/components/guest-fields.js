@@ -92,7 +92,7 @@ function Settings({ guest, change }) {
       <div class="fields">
         <div class="pair">
           <${Field} label="User" placeholder="ovm" help="It gets the keys and sudo." ...${bind("user")} />
-          <${Field} label="Name servers" help="Empty: those of the network." ...${bind("names")} />
+          <${Field} label="DNS servers" help="Empty: those of the network." ...${bind("names")} />
         </div>
         <${Field} label="Host name" help="Empty: the name of the machine." ...${bind("hostName")} />
         <${Field}

@@ -21,7 +21,7 @@ export const SCREENS = [
   ["alerts", "Alerts", "bell"],
   ["tasks", "Tasks", "tasks"],
   ["history", "History", "history"],
-  ["people", "People", "people"],
+  ["people", "Users", "people"],
   ["settings", "Settings", "settings"],
 ];
 /** The bottom bar of a phone has these screens. "More" shows all. */

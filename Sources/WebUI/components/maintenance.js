@@ -139,7 +139,7 @@ export function MaintenanceTasks({ view, name, mayChange }) {
     tasks.find((task) => SERVER_TASKS.has(task.kind) && task.target === name),
   ].filter((task) => task?.status === "running" || (task?.status === "failed" && Date.now() - Date.parse(task.endedAt) < 3_600_000));
   const cancel = (/** @type {API.Task} */ task) =>
-    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+    attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], () => request("DELETE", `/tasks/${part(task.id)}`));
   return shown.map((task) =>
     task.status === "failed" ? html`
       <div class="advice" key=${task.id}>

@@ -112,19 +112,20 @@ const mayNow = (role, view, session) => mayAct(session, role) && (role === "view
 /**
  * Reads the objects that the stream lacks, once, when somebody types. A list that fails stays out; its screen shows the cause.
  * @param {string} text @param {PoolView} view @param {Session} session
- * @returns {(source: Source) => Array<{ name: string }>}
  */
 function useObjects(text, view, session) {
   const [lists, setLists] = useState(new Map());
   const asked = useRef(new Set()).current;
+  const wanted = sourcesFor(session).filter(({ read, readFor = /\S/ }) => read && !view.isPast && readFor.test(text));
   useEffect(() => {
-    for (const source of view.isPast ? [] : sourcesFor(session)) {
-      if (asked.has(source) || !(source.readFor ?? /\S/).test(text)) continue;
+    for (const source of wanted.filter((one) => !asked.has(one))) {
       asked.add(source);
-      source.read?.().then((items) => setLists((old) => new Map(old).set(source, items)), () => {});
+      source.read?.().catch(() => []).then((items) => setLists((old) => new Map(old).set(source, items)));
     }
   }, [text]);
-  return (source) => source.list?.(view) ?? lists.get(source) ?? [];
+  /** @type {(source: Source) => Array<{ name: string }>} */
+  const itemsOf = (source) => source.list?.(view) ?? lists.get(source) ?? [];
+  return { itemsOf, isReading: wanted.some((source) => !lists.has(source)) };
 }
 
 /** @param {Source} source @param {Array<{ name: string }>} items @param {string[]} words @returns {Entry[]} */
@@ -173,7 +174,7 @@ const poolCommands = (words, view, session) =>
   });
 
 /**
- * @param {string} text @param {PoolView} view @param {Session} session @param {ReturnType<typeof useObjects>} itemsOf
+ * @param {string} text @param {PoolView} view @param {Session} session @param {ReturnType<typeof useObjects>["itemsOf"]} itemsOf
  * @param {() => void} onLogOut
  * @returns {Entry[]}
  */
@@ -217,7 +218,8 @@ export function Palette({ onClose, onLogOut, start }) {
   const [text, setText] = useState(start);
   // A list that arrives late must not move the choice to another entry.
   const [chosenId, setChosenId] = useState("");
-  const entries = entriesFor(text, view, session, useObjects(text, view, session), onLogOut);
+  const { itemsOf, isReading } = useObjects(text, view, session);
+  const entries = entriesFor(text, view, session, itemsOf, onLogOut);
   const chosen = Math.max(0, entries.findIndex(({ id }) => id === chosenId));
   const setPosition = (/** @type {number} */ index) => setChosenId(entries[index]?.id ?? "");
   useEffect(() => void document.getElementById(`palette-${chosen}`)?.scrollIntoView({ block: "nearest" }), [chosen]);
@@ -275,7 +277,8 @@ export function Palette({ onClose, onLogOut, start }) {
           </li>
         `)}
       </ul>
-      ${!entries.length && html`
+      ${!entries.length && isReading && html`<p class="nothing">Searching …</p>`}
+      ${!entries.length && !isReading && html`
         <p class="nothing">
           Nothing matches. Type a name, an IP or MAC address, a setting, or a command such as “stop web01”.
         </p>

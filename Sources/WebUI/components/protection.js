@@ -77,7 +77,7 @@ function AvailabilityDialog({ settings, onClose }) {
     <${FormDialog} title="High availability" action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Check} name="on" label="Start the machines of a failed server elsewhere" checked=${present.isOn} />
       <${Field}
-        label="Seconds of a lease"
+        label="Lease time in seconds"
         name="lease"
         type="number"
         min="3"

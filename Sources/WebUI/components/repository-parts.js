@@ -242,10 +242,10 @@ export function RepositoryMenu({ repository, isHidden }) {
   /** @type {MenuItem[]} */
   const items = [
     ["Deleted disks", "trash", () => setShown([BinDialog])],
-    ["Check its files", "done", () => setShown([CheckDialog])],
+    ["Check files", "done", () => setShown([CheckDialog])],
     ["Rename", "edit", () => setShown([RenameDialog])],
     ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
-    mayAct(session, "administrator") && ["Adopt its content", "plus", () => setShown([AdoptionDialog])],
+    mayAct(session, "administrator") && ["Adopt content", "plus", () => setShown([AdoptionDialog])],
     menuItem("remove-repository", () => attempt("remove-repository", [repository.name], remove)),
   ];
   return html`

@@ -23,7 +23,7 @@ export function TaskNotes({ tasks, begun, title, canAct }) {
         setDismissed([...dismissed, task.id]);
         if (task.status === "failed") dismissTasks([task.id]);
       };
-      const cancel = () => attempt("cancel-task", [`${task.id} (${title(task)})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+      const cancel = () => attempt("cancel-task", [`“${title(task)}”`], () => request("DELETE", `/tasks/${part(task.id)}`));
       if (task.status === "failed") {
         const problem = { message: task.cause, remedy: task.remedy };
         return html`<${ProblemBox} key=${task.id} title=${`${title(task)} failed`} problem=${problem} onDismiss=${dismiss} />`;

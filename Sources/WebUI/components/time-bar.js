@@ -18,7 +18,7 @@ export function SliderButton() {
  * A time as the field `datetime-local` has it: in the browser's time zone, and without the name of the zone.
  * @param {string | number} time
  */
-function localTime(time) {
+export function localTime(time) {
   const date = new Date(time);
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
@@ -62,26 +62,26 @@ export function TimeBar() {
   /** @param {number} index @param {{ isSliding: boolean }} [options] */
   const move = (index, options) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) }, options);
   return html`
-    <section class="time-bar" aria-label="Moment in time" aria-busy=${!isShown}>
+    <section class="time-bar" aria-label="Moment in time" aria-busy=${!isShown} data-at=${at}>
       <${Icon} name="history" />
       <p>
         <strong>${view.time ? fullMoment(view.time) : "An earlier moment"}</strong>
         <span>
-          ${isShown ? `Entry ${at} of ${now.index} (read-only)` : `Entry ${at} of ${now.index} is not shown yet`}
+          ${isShown ? "Read-only" : "The chosen moment is not shown yet"}
         </span>
       </p>
       <div class="slider">
-        <${IconButton} icon="back" label="One entry earlier" onClick=${() => move(at - 1)} />
+        <${IconButton} icon="back" label="One change earlier" onClick=${() => move(at - 1)} />
         <input
           type="range"
           min=${first}
           max=${now.index}
           value=${at}
-          aria-label="Entry of the log"
+          aria-label="Point in history"
           aria-valuetext=${view.time ? fullMoment(view.time) : undefined}
           onInput=${(event) => move(Number(event.target.value), { isSliding: true })}
         />
-        <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
+        <${IconButton} icon="right" label="One change later" onClick=${() => move(at + 1)} />
       </div>
       <${Button} onClick=${() => setIsAsking(true)}>Go to a time<//>
       <${Button} kind="primary" onClick=${() => setQuery({ at: "" })}>

@@ -7,10 +7,10 @@ import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
 import { TaskNotes } from "./task-notes.js";
 
 /** @param {{ volume: API.Volume, onClose: () => void }} props */
-export const LargerDialog = ({ volume, onClose }) => html`
+export const ResizeDialog = ({ volume, onClose }) => html`
   <${FormDialog}
-    title=${`Make ${volume.name} larger`}
-    action="Change"
+    title=${`Resize ${volume.name}`}
+    action="Resize"
     onClose=${onClose}
     onSubmit=${(form) =>
       request("PATCH", `/volumes/${part(volume.name)}`, { body: { sizeMiB: Number(form.get("size")) } })
@@ -85,7 +85,7 @@ export function Moves({ view, names, begun, canAct }) {
  */
 export const TemplateDialog = ({ machines, onCreated, onClose }) => html`
   <${FormDialog}
-    title=${machines.length === 1 ? `Make a template from ${machines[0].name}` : "Template from a machine"}
+    title=${machines.length === 1 ? `Create template from ${machines[0].name}` : "Template from a machine"}
     action="Create"
     onClose=${onClose}
     onSubmit=${async (form) => {

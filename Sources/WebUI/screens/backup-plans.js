@@ -72,7 +72,7 @@ function PlanDialog({ plan, targets, onClose }) {
       </fieldset>
       <div class="side-by-side">
         <${Field} label="Time" name="at" type="time" value=${plan?.at ?? "02:00"} required />
-        <${Field} label="How often" name="hours" options=${HOURS} value=${String(plan?.everyHours ?? 24)} />
+        <${Field} label="Frequency" name="hours" options=${HOURS} value=${String(plan?.everyHours ?? 24)} />
         <${Field} label="Time zone" name="zone" value=${plan?.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone} required />
       </div>
       <fieldset class="boxes">
@@ -103,7 +103,7 @@ function PlanDialog({ plan, targets, onClose }) {
       ${isTesting && html`
         <div class="side-by-side">
           <${Field} label="Text on the console" name="text" value=${plan?.testText ?? "login:"} required />
-          <${Field} label="Time limit in seconds" name="seconds" type="number" min="1" value=${plan?.testTimeoutSeconds ?? 300} required />
+          <${Field} label="Timeout in seconds" name="seconds" type="number" min="1" value=${plan?.testTimeoutSeconds ?? 300} required />
         </div>
       `}
     <//>
@@ -143,7 +143,7 @@ export function Plans({ view, isAdministrator, canAct }) {
     return [
       ["Run now", "running", () => run(request("POST", `${path}/run`))],
       ["Change", "edit", () => setDialog({ plan })],
-      plan.isOn ? menuItem("turn-off-plan", () => attempt("turn-off-plan", [plan.name], turn)) : ["Turn on", "done", () => run(turn())],
+      plan.isOn ? menuItem("turn-off-plan", () => attempt("turn-off-plan", [plan.name], turn)) : ["Enable", "done", () => run(turn())],
       menuItem("delete-plan", () => attempt("delete-plan", [plan.name], () => request("DELETE", path))),
     ];
   };

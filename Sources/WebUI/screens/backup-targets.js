@@ -24,14 +24,14 @@ function Credentials({ address, isNew }) {
   if (address.startsWith("s3:")) {
     return html`
       <${Field} label="Access key" name="accessKeyID" required=${isNew} help=${kept} />
-      <${Field} label="Secret of the access key" name="secretAccessKey" type="password" autocomplete="new-password" required=${isNew} help=${kept} />
+      <${Field} label="Secret key" name="secretAccessKey" type="password" autocomplete="new-password" required=${isNew} help=${kept} />
       <${Field} label="Region" name="region" help=${kept ?? "Optional."} />
       <${Field} label="Certificate authority" name="caCertificate" rows="3" help=${kept ?? "Optional, in PEM. For a server with a private certificate."} />
     `;
   }
   return address.startsWith("sftp:") && html`
     <${Field} label="Private key" name="privateKey" rows="4" required=${isNew} help=${kept ?? "A key of OpenSSH without a passphrase."} />
-    <${Field} label="Keys of the server" name="hostKeys" rows="2" help=${kept ?? "Optional, one in each line. By default the pool accepts those that it sees first."} />
+    <${Field} label="Host keys" name="hostKeys" rows="2" help=${kept ?? "Optional, one in each line. By default the pool accepts those that it sees first."} />
   `;
 }
 
@@ -237,7 +237,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
       return task?.status === "failed" ? { ...object, status: /** @type {const} */ ("failed"), notes: [task.cause] } : { ...object, isBusy: task && !task.endedAt };
     })
     .sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
-  const action = !report || (report.isDryRun && !isComplete) ? "Show what it has" : report.isDryRun || !isComplete ? "Restore" : "Done";
+  const action = !report || (report.isDryRun && !isComplete) ? "Preview" : report.isDryRun || !isComplete ? "Restore" : "Done";
   return html`
     <${FormDialog} title=${`Restore a pool from ${target.name}`} action=${action} onClose=${onClose} onSubmit=${submit}>
       <p>

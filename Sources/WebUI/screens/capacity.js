@@ -37,7 +37,7 @@ function CapacityDialog({ settings, onClose }) {
   };
   const { admission, isBalanceAutomatic, balanceThreshold, balanceQuietSeconds } = settings.capacity;
   return html`
-    <${FormDialog} title="Room and balance" action="Save" onClose=${onClose} onSubmit=${submit}>
+    <${FormDialog} title="Capacity settings" action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Field}
         label="A start that takes away the room for one failure"
         name="admission"
@@ -157,7 +157,7 @@ export function Balance({ view, canAct }) {
         actions=${canAct && !task && plan.moves.length > 0 && html`
           <${Button} kind="small primary" icon="migrate" onClick=${() => setIsAsking(true)}>Apply<//>
         `}>
-        ${task && html`<p><a href="/ui/tasks">Task ${task.id}</a>${` is balancing the pool. ${task.cause ?? ""}`}</p>`}
+        ${task && html`<p><a href="/ui/tasks">A task</a>${` is balancing the pool. ${task.cause ?? ""}`}</p>`}
         <${Table}
           label="Migrations"
           items=${plan.moves}

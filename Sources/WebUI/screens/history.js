@@ -1,14 +1,15 @@
 // Who did what, when and why. Two moments can be compared.
-import { html } from "../base/preact.js";
+import { html, useState } from "../base/preact.js";
 import { get } from "../base/api.js";
-import { now, usePool } from "../base/pool.js";
+import { FOUNDING, indexAt } from "../base/past.js";
+import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { count, principalName } from "../base/words.js";
 import { Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
 import { Table } from "../components/table.js";
-import { SliderButton } from "../components/time-bar.js";
+import { SliderButton, localTime } from "../components/time-bar.js";
 
 const KINDS = [
   ["", "Everything"],
@@ -89,23 +90,25 @@ function Compare({ view }) {
     `${query.get("from")} ${query.get("to")}`,
     `${from} ${to}`,
   );
+  const [refusal, setRefusal] = useState(/** @type {Problem | null} */ (null));
   /** @param {string} name */
-  const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ event) => setQuery({ [name]: event.target.value });
+  const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ { target }) => {
+    if (!target.value || !target.validity.valid) return;
+    setRefusal(null);
+    // The field has whole seconds, and people expect the events of that second too.
+    indexAt(Date.parse(target.value) + 999).then((index) => setQuery({ [name]: String(index ?? FOUNDING) }), setRefusal);
+  };
+  /** @param {string} name @param {string} [time] */
+  const field = (name, time) => html`
+    <input type="datetime-local" step="1" min="1970-01-02T00:00" max="9999-12-30T00:00" defaultValue=${time && localTime(time)} onChange=${set(name)} />
+  `;
   return html`
     <div class="filters compare">
-      <label>
-        From entry <input type="number" min="1" max=${to} defaultValue=${from} onChange=${set("from")} />
-      </label>
-      <label>
-        to entry <input type="number" min=${from} max=${view.index} defaultValue=${to} onChange=${set("to")} />
-      </label>
-      ${value && html`
-        <span class="note">
-          <${Time} at=${value.fromTime} /> to <${Time} at=${value.toTime} />: ${count(value.objectCount, "object")} changed
-        </span>
-      `}
+      <label>From ${field("from", value?.fromTime)}</label>
+      <label>to ${field("to", value?.toTime)}</label>
+      ${value && html`<span class="note">${count(value.objectCount, "object")} changed</span>`}
     </div>
-    <${ProblemBox} problem=${problem} />
+    <${ProblemBox} problem=${refusal ?? problem} />
     ${value?.objects.map((object) => html`
       <${Card}
         key=${`${object.kind} ${object.name}`}
@@ -141,7 +144,7 @@ function Compare({ view }) {
 export function HistoryScreen() {
   const view = usePool();
   return html`
-    <${Heading} title="History" note=${`The log has ${count(now.index, "entry", "entries")}`} />
+    <${Heading} title="History" />
     <${Tabs} label="History" tabs=${{ events: ["Events", Events], compare: ["Compare two moments", Compare] }} view=${view} />
   `;
 }

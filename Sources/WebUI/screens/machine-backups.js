@@ -87,7 +87,7 @@ function PresentBackups({ machine, view, canAct }) {
   else if (test) results.push({ name: "Restore test", look: BACKUP_LOOKS.failed, about: html`<${Time} at=${test.testedAt} />`, cause: test.cause });
   return html`
     <${BackupTasks} view=${view} target=${machine.name} />
-    <${Card} title="State" actions=${canAct && html`<${Button} kind="small" icon="backup" onClick=${() => setIsAsking(true)}>Back up now<//>`}>
+    <${Card} title="Status" actions=${canAct && html`<${Button} kind="small" icon="backup" onClick=${() => setIsAsking(true)}>Back up now<//>`}>
       <${ProblemBox} problem=${problem} />
       <${Table} label="Jobs" items=${results} columns=${COLUMNS} />
       <p class="note">

@@ -42,7 +42,7 @@ function SettingsDialog({ machine, settings: present, onClose }) {
         placeholder="ssh-ed25519 …"
         help="Public keys, one in each line."
       />
-      <${Field} label="Name servers" name="names" value=${settings?.nameServers.join(", ")} help="Empty: those of the networks." />
+      <${Field} label="DNS servers" name="names" value=${settings?.nameServers.join(", ")} help="Empty: those of the networks." />
       <${Field}
         label=${hasData ? "New user data" : "User data"}
         name="data"
@@ -89,7 +89,7 @@ export function CloudInit({ machine, detail: { cloudInit: settings }, canAct }) 
             ["Host name", settings.hostName],
             ["User", settings.user],
             ["SSH keys", keys.length ? keys : "None"],
-            ["Name servers", settings.nameServers.join(", ")],
+            ["DNS servers", settings.nameServers.join(", ")],
             ["User data", settings.userDataBytes ? `${count(settings.userDataBytes, "byte")}, secret` : "None"],
           ]}
         />

@@ -13,7 +13,7 @@ import { ForceCheck, forceQuery } from "../components/machine-parts.js";
 import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
 import { Table } from "../components/table.js";
-import { LargerDialog, MoveDialog, Moves } from "../components/volume-parts.js";
+import { ResizeDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 import { CloudInit } from "./machine-cloud-init.js";
 import { Firewall, Interfaces } from "./machine-network.js";
 
@@ -140,7 +140,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
           value="rw"
           options=${[
             ["rw", "Read and write"],
-            ["ro", "Only read"],
+            ["ro", "Read-only"],
           ]}
         />
         <${NextStartCheck} machine=${machine} />
@@ -241,7 +241,7 @@ export function Devices({ machine, detail, view, canAct }) {
   /** @type {Partial<API.MachineDisk>[]} */
   const disks = detail?.disks ?? machine.requirements.diskPaths.map((path) => ({ path }));
   return html`
-    <div class="columns">
+    <div>
       <${Card}
         title="Disks"
         actions=${
@@ -268,7 +268,7 @@ export function Devices({ machine, detail, view, canAct }) {
             `}
             ${canAct && disk.volume?.kind === "disk" && html`
               <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setGrowing(disk.volume)}>
-                Make it larger
+                Resize
               <//>
               <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setMoving(disk.volume)}>Move<//>
             `}
@@ -290,15 +290,17 @@ export function Devices({ machine, detail, view, canAct }) {
       <//>
       <${Interfaces} machine=${machine} detail=${detail} canAct=${canAct} />
       ${detail?.firewall && html`
-        <${Firewall} machine=${machine} detail=${detail} canAct=${canAct} />
-        <${CloudInit} machine=${machine} detail=${detail} canAct=${canAct} />
+        <div class="columns">
+          <${Firewall} machine=${machine} detail=${detail} canAct=${canAct} />
+          <${CloudInit} machine=${machine} detail=${detail} canAct=${canAct} />
+        </div>
       `}
     </div>
     ${attaching && html`
       <${AttachDialog} kind=${attaching} machine=${machine} disks=${[...disks, ...(detail?.nextStart?.disks ?? [])]} view=${view} onClose=${() => setAttaching(null)} />
     `}
     ${moving && html`<${MoveDialog} volume=${moving} view=${view} onTask=${setBegun} onClose=${() => setMoving(null)} />`}
-    ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}
+    ${growing && html`<${ResizeDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}
     ${leaving && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => setLeaving(null)} />`}
   `;
 }

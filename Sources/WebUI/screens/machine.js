@@ -103,7 +103,7 @@ function State({ machine, detail, view }) {
   const reason = machineReason(machine);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
   const send = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
-  const cancel = () => attempt("cancel-task", [String(task.id)], send, { isOwnPage: true });
+  const cancel = () => attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], send, { isOwnPage: true });
   return html`
     <section class="state">
       <div class="now">
@@ -244,7 +244,7 @@ function MachinePage({ name }) {
   if (!isOff) menu.push(["Act with a reason", "history", () => setDialog("reason")]);
   if (session.features.includes("storage") && !isOff) menu.push(["Clone", "copy", () => setDialog("clone")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
-    menu.push(["Make a template", "storage", () => setDialog("template")]);
+    menu.push(["Create template", "storage", () => setDialog("template")]);
   if (session.features.includes("storage") && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Export", "download", () => setDialog("export"), "", "Download it as OVA, qcow2 or raw"]);
   if (machine.operations.includes("delete") && !isOff) menu.push(menuItem("delete-machine", () => setDialog("delete")));

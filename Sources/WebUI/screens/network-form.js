@@ -94,7 +94,7 @@ export function NetworkDialog({ network: shown, bridges = [], onDone, onClose })
       />
       <div class="pair">
         <${Field} label="Gateways" ...${list("gateways")} help="One for each range." />
-        <${Field} label="Name servers" ...${list("nameServers")} />
+        <${Field} label="DNS servers" ...${list("nameServers")} />
       </div>
       <${Field}
         label="Open ports"

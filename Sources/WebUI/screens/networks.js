@@ -185,10 +185,10 @@ export function NetworkScreen({ name }) {
       <${Facts}
         facts=${[
           ["Kind", kindOf(network)],
-          ["Who may use it", usersOf(network)],
+          ["Access", usersOf(network)],
           ["Addresses", ranges.length ? ranges : "No range"],
           ["Gateways", network.ranges.flatMap(({ gateway }) => gateway ?? []).join(", ")],
-          ["Name servers", network.nameServers.join(", ")],
+          ["DNS servers", network.nameServers.join(", ")],
           ["MTU", network.mtu],
           ["Open ports", network.firewall.length ? network.firewall.map((rule) => html`<div>${describeRule(rule)}</div>`) : "All"],
         ]}

@@ -189,7 +189,7 @@ export function TemplateImportDialog({ file, onNotes, onClose }) {
     onNotes((await request("POST", "/templates", { body })).notes);
   };
   return html`
-    <${FormDialog} title=${`Make a template from ${file.name}`} action="Create" isDisabled=${!isShown} onClose=${onClose} onSubmit=${send}>
+    <${FormDialog} title=${`Create template from ${file.name}`} action="Create" isDisabled=${!isShown} onClose=${onClose} onSubmit=${send}>
       <${PackageFields} file=${file} machine=${machine} values=${values} change=${change} />
       ${machine && html`
         <${Field} label="Name" required ...${bound({ name: values.name ?? machine.name }, change, "name")} />

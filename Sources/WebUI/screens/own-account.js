@@ -63,9 +63,9 @@ function TokenDialog({ account, onClose }) {
         );
         return false;
       }}>
-      <${Field} label="What it is for" name="label" required data-focus placeholder="nightly report" />
+      <${Field} label="Description" name="label" required data-focus placeholder="nightly report" />
       <${Field}
-        label="It may"
+        label="Permissions"
         name="scope"
         value="viewer"
         options=${[
@@ -74,7 +74,7 @@ function TokenDialog({ account, onClose }) {
           ["administrator", "do everything that you may"],
         ]}
       />
-      <${Field} label="Valid for days" name="days" type="number" min="0" value="90" help="0 is without an end." />
+      <${Field} label="Valid for days" name="days" type="number" min="0" value="90" help="With 0, it never expires." />
     <//>
   `;
 }
@@ -100,7 +100,7 @@ function SSHKeys({ account, canAct }) {
       actions=${canAct && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Add a key<//>`}>
       <${ProblemBox} problem=${problem} />
       <${Table}
-        label="SSH keys"
+        label="Your keys"
         items=${keys?.map((key) => ({ id: key, ...describeKey(key) }))}
         columns=${KEY_COLUMNS}
         actions=${({ id, name }) => canAct && html`<${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(id, name)} />`}
@@ -175,7 +175,7 @@ export function OwnAccount({ accounts, again, run, blockedReason }) {
       <${SSHKeys} account=${account} canAct=${!blockedReason} />
       <${Card} title="Sessions">${value && rows(value.filter((token) => token.isSession))}<//>
       <${Card}
-        title="Tokens for scripts"
+        title="API tokens"
         actions=${
           !blockedReason && html`
             <${Button} kind="small" icon="plus" onClick=${() => setDialog("token")}>

@@ -39,7 +39,7 @@ function SetupDialog({ account, onClose }) {
       <${CodeField} isNew data-focus />
       <${PasswordField} />
       ${account.hasSecondFactor && html`
-        <${CodeField} label="Present code" name="old" help="Six digits from the app that you have used so far, or a recovery code." />
+        <${CodeField} label="Current code" name="old" help="Six digits from the app that you have used so far, or a recovery code." />
       `}
     <//>
   `;

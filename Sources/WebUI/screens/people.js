@@ -65,7 +65,7 @@ function AccountDialog({ account, onClose }) {
       ${!account && html`<${Field} label="Name" name="name" required data-focus pattern="[A-Za-z0-9][A-Za-z0-9._+@\\-]{0,63}" title="A name or a mail address" />`}
       <${Field} label="Role" name="role" value=${shownRole} options=${ROLES} onInput=${(event) => setShownRole(event.target.value)} />
       ${shownRole === "viewer" && html`
-        <${Field} label="It sees" name="sight" options=${[["", account ? "As before" : "Its groups, or without groups all"], ...SIGHTS]} />
+        <${Field} label="Visibility" name="sight" options=${[["", account ? "As before" : "Its groups, or without groups all"], ...SIGHTS]} />
       `}
       <${Field}
         label="Groups"
@@ -75,7 +75,7 @@ function AccountDialog({ account, onClose }) {
         help="Members of a group share its machines."
       />
       <${Field}
-        label="It expires"
+        label="Expires"
         name="lifetime"
         options=${[...(account?.expiresAt ? [["", "As before"], ["never", "Never"]] : [["", "Never"]]), ...LIFETIMES]}
       />
@@ -84,7 +84,7 @@ function AccountDialog({ account, onClose }) {
       `}
       ${!account && html`
         <${Field}
-          label="First password"
+          label="Initial password"
           name="password"
           type="password"
           autocomplete="new-password"
@@ -125,7 +125,7 @@ function GroupDialog({ group, onClose }) {
         value=${group?.memoryLimitMiB}
         help="For all its running machines together. Empty: no limit."
       />
-      <${Field} label="Limit of virtual CPUs" name="cpus" type="number" min="0" value=${group?.virtualCPULimit ?? 0} />
+      <${Field} label="Virtual CPU limit" name="cpus" type="number" min="0" value=${group?.virtualCPULimit ?? 0} />
       <${SizeField}
         label="Disk limit"
         name="disk"
@@ -185,7 +185,7 @@ function Accounts({ accounts, isAdministrator, again, run }) {
   /** @param {API.Account} account @returns {MenuItem[]} */
   const menu = (account) => [
     ["Role and groups", "edit", () => setDialog({ kind: "edit", account })],
-    ["New password", "lock", () => setDialog({ kind: "password", account })],
+    ["Reset password", "lock", () => setDialog({ kind: "password", account })],
     account.hasSecondFactor && !account.isYours && [
       "Remove second factor",
       "trash",
@@ -292,13 +292,13 @@ export function PeopleScreen() {
   const tabs = { accounts: ["Accounts", Accounts], groups: ["Groups", Groups], ...(!view.isPast && { you: ["Your account", OwnAccount] }) };
   return html`
     <${Heading}
-      title="People"
+      title="Users"
       note=${value && `${count(value.accounts.length, "account")}, ${count(value.groups.length, "group")}`}
     />
     <${ProblemBox} problem=${problem ?? refusal} onDismiss=${() => setProblem(null)} />
     ${value && html`
       <${Tabs}
-        label="People"
+        label="Users"
         tabs=${tabs}
         ...${value}
         isAdministrator=${isAdministrator}

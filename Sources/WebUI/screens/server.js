@@ -113,7 +113,7 @@ function Hardware({ server }) {
             ["Memory", size(facts.totalMemoryMiB)],
             ["Reserved for Xen", size(facts.reservedMemoryMiB)],
             ["Hypervisor", facts.hypervisor],
-            ["Machines it can run", facts.domainTypes.join(", ").toUpperCase()],
+            ["Guest types", facts.domainTypes.join(", ").toUpperCase()],
             ["Disk writes", facts.slowWriteMilliseconds && `slow, ${facts.slowWriteMilliseconds} ms`],
           ]}
         />
@@ -128,10 +128,10 @@ function Hardware({ server }) {
         <${Facts}
           facts=${[
             ["Address", server.apiAddress],
-            ["Address for other servers", server.peerAddress],
+            ["Peer address", server.peerAddress],
             ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
             ["Agent", server.session?.agentVersion],
-            ["In the pool since", html`<${Time} at=${server.joinedAt} />`],
+            ["Joined", html`<${Time} at=${server.joinedAt} />`],
             ["Roles", server.roles.join(", ") || "Witness: it only votes"],
             ["Key", html`<code class="key">${server.key}</code>`],
           ]}
@@ -227,7 +227,7 @@ export function ServerScreen({ name }) {
           ["Network", isLost(server) ? undefined : bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
           ["Lease", leaseNote(server.lease)],
           ["Reboot", rebootNote(server)],
-          ["Domains that the pool did not start", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
+          ["Unmanaged domains", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
         ]}
       />
     </section>

@@ -57,16 +57,16 @@ function SettingsDialog({ settings, onClose }) {
     return request("PATCH", "/pool/settings", { body: changes, match: `"${settings.changedAt}"` });
   };
   return html`
-    <${FormDialog} title="Settings of the pool" action="Save" onClose=${onClose} onSubmit=${submit}>
+    <${FormDialog} title="Pool settings" action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Field}
-        label="Virtual CPUs for each physical CPU"
+        label="CPU overcommit ratio"
         name="ratio"
         type="number"
         min="1"
         value=${settings.overcommitRatio}
         data-focus
       />
-      <${Field} label="Servers that vote" name="voters" value=${String(settings.voterLimit)} options=${["1", "3", "5", "7"]} />
+      <${Field} label="Voting servers" name="voters" value=${String(settings.voterLimit)} options=${["1", "3", "5", "7"]} />
       <${Field}
         label="Chosen voters"
         name="chosen"
@@ -168,7 +168,7 @@ export function SettingsScreen() {
       <${Card} title="Appearance">
         <div class="chips" role="group" aria-label="Theme">
           ${[
-            ["system", "As the system"],
+            ["system", "System"],
             ["light", "Light"],
             ["dark", "Dark"],
           ].map(([id, word]) => html`
@@ -193,8 +193,8 @@ export function SettingsScreen() {
           }>
           <${Facts}
             facts=${[
-              ["Virtual CPUs for each CPU", settings.overcommitRatio],
-              ["Servers that vote", settings.voters?.join(", ") ?? `at most ${settings.voterLimit}`],
+              ["CPU overcommit ratio", settings.overcommitRatio],
+              ["Voting servers", settings.voters?.join(", ") ?? `at most ${settings.voterLimit}`],
               ["Voters now", view.list("servers").filter((server) => server.isVoter).map((server) => server.name).join(", ")],
               ["A silent voter is replaced after", duration(settings.voterReplacementSeconds * 1000)],
               ["User disk paths", settings.allowedDiskPaths?.join(", ") || "None"],

@@ -17,7 +17,7 @@ import { Notes } from "../components/network-parts.js";
 import { GroupField, RepositoryField, ownerWish } from "../components/owner-fields.js";
 import { Meter, Table } from "../components/table.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
-import { CopyDialog, LargerDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
+import { CopyDialog, ResizeDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
 import { Uploads } from "../components/work.js";
 import { TemplateImportDialog } from "./new-from-package.js";
@@ -63,7 +63,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       />
       ${mayFetch && html`
         <${Field}
-          label="Or an address from which a server fetches it"
+          label="Or download from a URL"
           name="url"
           type="url"
           placeholder="https://…"
@@ -155,13 +155,13 @@ function Packages({ view, canAct }) {
       actions=${(file) => html`
         ${canAct && file.status === "ready" && html`
           <a class="button small" href=${`/ui/new-machine?from=import&package=${part(file.name)}`}>
-            Make a machine
+            Create machine
           </a>
           <${Button} kind="small" onClick=${() => setOriginal(file)}>
-            Make a template
+            Create template
           <//>
           <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
-            Make a disk
+            Create disk
           <//>
         `}
         ${canAct && isDeletable(file) && html`
@@ -172,7 +172,7 @@ function Packages({ view, canAct }) {
     ${original && html`<${TemplateImportDialog} file=${original} onNotes=${setNotes} onClose=${() => setOriginal(null)} />`}
     ${dialog?.made && html`
       <${FormDialog}
-        title=${`Make a disk from ${dialog.file.name}`}
+        title=${`Create disk from ${dialog.file.name}`}
         action="Create"
         onClose=${() => setDialog(null)}
         onSubmit=${(form) => makeDisks(dialog, form)}>
@@ -233,11 +233,11 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         "done",
         () => run(request("PATCH", `/volumes/${part(volume.name)}`, { body: { approved: true } })),
       ],
-    kind === "disk" && ["Make it larger", "edit", () => setDialog({ volume, isGrowing: true })],
+    kind === "disk" && ["Resize", "edit", () => setDialog({ volume, isGrowing: true })],
     volume.kind === "disk" && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
     volume.kind === "disk" && ["Copy", "copy", () => setDialog({ volume, isCopying: true })],
     mayBackUp && volume.kind === "disk" && !volume.machines.length && ["Back up", "backup", () => setDialog({ volume, isSaving: true })],
-    ["Rename, or give to a group", "edit", () => setDialog({ volume, isChanging: true })],
+    ["Rename or change group", "edit", () => setDialog({ volume, isChanging: true })],
     isDeletable(volume) && menuItem("delete-volume", () => setDialog({ volume, isDeleting: true })),
   ];
   const title = kind === "iso" ? "ISO files" : "Disks";
@@ -298,7 +298,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       `}
       ${dialog?.isMoving && html`<${MoveDialog} volume=${dialog.volume} view=${view} onTask=${setBegun} onClose=${() => setDialog(null)} />`}
       ${dialog?.isCopying && html`<${CopyDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
-      ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
+      ${dialog?.isGrowing && html`<${ResizeDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog && !dialog.isUpload && !dialog.volume && html`
         <${FormDialog}
           title="New disk"
@@ -454,7 +454,7 @@ function Repositories({ view, canApprove }) {
               ["thinPool", "An LVM thin pool"],
             ]}
           />
-          <${Field} label="Place on the servers" name="place" placeholder="/OVS" required />
+          <${Field} label="Location" name="place" placeholder="/OVS" required />
           <${Field}
             label="Server that sets it up"
             name="server"

@@ -61,7 +61,7 @@ export function pageOf(task, view) {
 export const isCancellable = (task) => task.status === "waiting" || (isOpen(task) && CANCELLABLE.has(task.kind));
 /** @param {API.Task} task */
 export const cancelTask = (task) =>
-  attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+  attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], () => request("DELETE", `/tasks/${part(task.id)}`));
 
 export function TasksScreen() {
   const view = usePool();

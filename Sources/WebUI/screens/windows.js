@@ -295,7 +295,7 @@ export function DisplayScreen({ name }) {
     <${Frame} name=${name} kind="display" state=${state} place=${place} keyboard=${keyboard} focus=${() => screen.current?.focus()}>
       ${isAsking && html`
         <${FormDialog}
-          title="Password of the display"
+          title="Display password"
           action="Connect"
           onClose=${() => setIsAsking(false)}
           onSubmit=${(form) => screen.current?.sendCredentials({ password: form.get("password") })}>

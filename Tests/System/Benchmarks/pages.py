@@ -76,7 +76,7 @@ def other_screens(page, turn):
 
 def moments(page, pool, repeats):
     """The same for the time slider. One pixel of it is about 20 entries."""
-    shown = lambda: has_text(".time-bar[aria-busy=false]", f"Entry {at} of")
+    shown = lambda: has_text(f".time-bar[aria-busy=false][data-at='{at}']", "Read-only")
     page.evaluate(FOLLOW, "/ui/vms")
     at = pool.ask("GET", "/v1/pool")["meta"]["index"] - 1000
     yield "link to a moment", f"({FOLLOW})('/ui/vms?at={at}')", shown()

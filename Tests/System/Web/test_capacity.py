@@ -19,7 +19,7 @@ def test_the_first_screen_leads_to_the_failure_of_each_server(tab, pool):
 def test_an_administrator_sees_the_load_and_changes_the_threshold(tab, pool):
     screen = tab()
     page = screen.open("servers?tab=balance")
-    expect(page.get_by_role("row").filter(has_text="after the plan")).to_have_count(len(pool.servers))
+    expect(page.get_by_role("table", name="Load").locator(".rows-body [role=row]")).to_have_count(len(pool.servers))
 
     page.get_by_role("button", name="Change").click()
     page.get_by_label("Threshold in percentage points").fill("35")

@@ -125,7 +125,7 @@ def test_power_and_cd_without_leaving_the_display(tab, pool, installer):
         eventually(lambda: bool(medium()) == isInserted and "task" not in json.loads(pool.run("vm", "show", "installer", "-o", "json")))
     page.get_by_role("button", name="Power").click()
     page.get_by_role("menuitem", name="Stop").click()
-    page.get_by_label("Switch off now").check()
+    page.get_by_label("Force off").check()
     page.get_by_role("dialog").get_by_role("button", name="Stop").click()
     expect(page.get_by_role("button", name="Start")).to_be_enabled(timeout=20000)
     # The display may be asked for a moment before the guest has one. noVNC reports that too.

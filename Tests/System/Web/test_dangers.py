@@ -1,5 +1,6 @@
 """An action reaches only the objects that people mean, and the pages claim only what they know."""
 import json
+import re
 
 import pytest
 from playwright.sync_api import expect
@@ -109,7 +110,7 @@ def test_a_confirmation_acts_only_on_the_machines_that_it_has_named(tab, pool, r
 
 def test_a_template_is_deleted_only_after_a_question_that_names_its_disks(tab, pool):
     screen = tab()
-    page = screen.open("storage")
+    page = screen.open("storage?tab=templates")
     disks = page.request.get(f"{pool.address}v1/templates/linux").json()["disks"]
     writes = writes_of(page)
     deleted = checked("DELETE /v1/templates/{name}", 200, {"meta": {"index": 1, "term": 1}})
@@ -191,18 +192,18 @@ vif = [
     pool.run("vm", "create", "--file", "-", text=text)
     screen = tab()
     page = screen.open("vms/note01?tab=devices")
-    devices = page.locator(".devices li b")
-    expect(devices).to_have_text(["xvda", "xvdb", "xvdc", "0: xenbr0"])
+    devices = page.locator(".tab-panel .cell-name")
+    expect(devices).to_have_text([re.compile(f"^{name}") for name in ["xvda", "xvdb", "xvdc", "0: xenbr0"]])
     expect(page.get_by_text("note01-old.img")).to_have_count(0)
     expect(page.get_by_role("button", name="Insert")).to_be_visible()
 
     page.get_by_role("button", name="Detach xvdb").click()
     expect(page.get_by_role("dialog")).to_contain_text("/OVS/note01-data.img")
     page.get_by_role("dialog").get_by_role("button", name="Detach").click()
-    expect(devices).to_have_text(["xvda", "xvdc", "0: xenbr0"])
+    expect(devices).to_have_text([re.compile(f"^{name}") for name in ["xvda", "xvdc", "0: xenbr0"]])
     page.get_by_role("button", name="Detach interface 0").click()
     page.get_by_role("dialog").get_by_role("button", name="Detach").click()
-    expect(devices).to_have_text(["xvda", "xvdc"])
+    expect(devices).to_have_text([re.compile(f"^{name}") for name in ["xvda", "xvdc"]])
 
     saved = pool.run("vm", "show", "note01", "--config")
     assert "note01.img" in saved and "note01-data.img" not in saved and "xenbr0" not in saved

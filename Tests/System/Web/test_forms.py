@@ -246,9 +246,9 @@ def test_the_check_of_a_repository_finds_missing_and_unknown_files(tab, pool):
     screen = tab()
     page = screen.open("storage?tab=repositories")
 
-    findings = choose(page, "Actions for main", "Check its files").get_by_role("listitem")
+    findings = choose(page, "Actions for main", "Check files").get_by_role("row")
 
-    expect(findings.locator("b").filter(has_text=re.compile("vanished$|stranger"))).to_have_count(2)
+    expect(findings.locator(".cell-name").filter(has_text=re.compile("vanished$|stranger"))).to_have_count(2)
     disk.with_name("stranger.img").rename(disk)
     eventually(lambda: shown(pool, "disk", "show", "vanished")["status"] == "ready")
     pool.run("disk", "delete", "vanished")
@@ -294,8 +294,8 @@ def test_an_account_expires(tab, pool):
     pool.run("account", "create", "visitor", "--role", "viewer", "--password", text=PASSWORD)
     screen = tab()
     dialog = choose(screen.open("people"), "Actions for visitor", "Role and groups")
-    dialog.get_by_label("It expires").select_option("86400")
-    dialog.get_by_label("It sees").select_option("groups")
+    dialog.get_by_label("Expires").select_option("86400")
+    dialog.get_by_label("Visibility").select_option("groups")
     dialog.get_by_role("button", name="Save").click()
 
     expect(dialog).to_have_count(0)

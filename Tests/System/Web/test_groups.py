@@ -37,7 +37,7 @@ def test_a_user_sees_nothing_of_another_group(browser, pool):
     log_in_by_hand(page, "nurse", PASSWORD)
 
     expect(page.get_by_role("link", name="ward01")).to_be_visible()
-    for path in (moment, "vms", "", "servers/alpha", "storage", "tasks", "history", "people"):
+    for path in (moment, "vms", "", "servers/alpha", "storage", "storage?tab=templates", "tasks", "history", "people"):
         page.evaluate(FOLLOW, f"/ui/{path}")
         page.wait_for_selector(".connection.past" if path == moment else ".connection.live")
         page.wait_for_selector(".skeleton", state="detached")

@@ -21,8 +21,8 @@ def test_the_slider_shows_the_machines_of_each_moment(tab, pool):
     page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
 
     for at, names in [(renamed, ["moment-b"]), (before, []), (created, ["moment-a"]), (deleted, []), (renamed, ["moment-b"])]:
-        page.get_by_label("Entry of the log").fill(str(at))
-        expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text(f"Entry {at} of")
+        page.get_by_label("Point in history").fill(str(at))
+        expect(page.locator(".time-bar[aria-busy=false]")).to_have_attribute("data-at", str(at))
         expect(page.locator(".rows-body .cell-name")).to_have_text(names)
     screen.check()
 
@@ -36,11 +36,11 @@ def test_a_slider_that_moves_sends_one_request_at_a_time(tab):
     page.route("**/v1/pool/state?*", lambda route: route.continue_() if "at=12" in route.request.url else held.append(route))
 
     for at in (20, 18, 15, 12):
-        page.get_by_label("Entry of the log").fill(str(at))
+        page.get_by_label("Point in history").fill(str(at))
     expect(page.locator(".time-bar")).to_contain_text("is not shown yet")
     held[0].continue_()
 
-    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 12 of")
+    expect(page.locator(".time-bar[aria-busy=false]")).to_have_attribute("data-at", "12")
     assert len(held) == 1
     screen.check()
 
@@ -50,10 +50,10 @@ def test_the_address_follows_the_slider_and_a_link_keeps_the_moment(tab, pool):
     page = screen.open("vms?at=21")
     page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
 
-    page.get_by_label("Entry of the log").fill("20")
+    page.get_by_label("Point in history").fill("20")
     expect(page).to_have_url(f"{pool.address}ui/vms?at=20")
     # The click comes before the address has followed.
-    page.get_by_label("Entry of the log").evaluate("""(slider) => {
+    page.get_by_label("Point in history").evaluate("""(slider) => {
       slider.value = 18;
       slider.dispatchEvent(new Event("input", { bubbles: true }));
       document.querySelector("nav a[href='/ui/servers']").click();
@@ -70,10 +70,10 @@ def test_the_first_moment_has_its_own_events_and_names_no_master(tab):
     page = screen.open("?at=21")
     page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
 
-    page.get_by_label("Entry of the log").press("Home")
+    page.get_by_label("Point in history").press("Home")
 
-    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 2 of")
-    expect(page.locator(".events .at").first).to_have_text("2")
+    expect(page.locator(".time-bar[aria-busy=false]")).to_have_attribute("data-at", "2")
+    expect(page.locator(".events .at").first).to_have_attribute("href", "?at=2")
     expect(page.locator(".pool-picture")).not_to_contain_text("master")
     screen.check()
 
@@ -91,11 +91,11 @@ def test_the_slider_opens_at_the_present_moment_before_the_server_answers(tab, p
     page.get_by_placeholder("Name, address or group").fill("slider")
     pool.run("vm", "create", "slider-late", "--memory", "64M")
     created = page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
-    eventually(lambda: int(page.get_by_label("Entry of the log").get_attribute("max")) >= created)
+    eventually(lambda: int(page.get_by_label("Point in history").get_attribute("max")) >= created)
     expect(page.locator(".rows-body .cell-name")).to_have_text([])
 
     page.unroute("**/v1/pool/state?*")
-    page.get_by_label("Entry of the log").fill(str(created))
+    page.get_by_label("Point in history").fill(str(created))
     expect(page.locator(".rows-body .cell-name")).to_have_text(["slider-late"])
     pool.run("vm", "delete", "slider-late")
     screen.check()
@@ -117,7 +117,7 @@ def test_a_time_leads_to_the_moment_of_the_last_event_before_it(tab, pool):
     page.get_by_label("Date and time").fill(second.removesuffix(":00"))
     page.get_by_role("button", name="Show", exact=True).click()
 
-    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text(f"Entry {wanted} of")
+    expect(page.locator(".time-bar[aria-busy=false]")).to_have_attribute("data-at", str(wanted))
     screen.check()
 
 
@@ -132,7 +132,7 @@ def test_storage_tasks_and_people_have_earlier_moments_too(tab, pool):
     screen.open(f"vms?at={then}")
     page.wait_for_selector(".time-bar[aria-busy=false]")
 
-    for link, name, text in [("Storage", "Disks", "moment-disk"), ("People", "Groups", "moment-group"), ("Tasks", None, "moment-disk")]:
+    for link, name, text in [("Storage", "Disks", "moment-disk"), ("Users", "Groups", "moment-group"), ("Tasks", None, "moment-disk")]:
         page.get_by_role("navigation").get_by_role("link", name=link, exact=True).click()
         if name:
             page.get_by_role("tab", name=name).click()
@@ -144,7 +144,7 @@ def test_storage_tasks_and_people_have_earlier_moments_too(tab, pool):
 def test_the_slider_keeps_its_place_while_its_text_changes(tab, width):
     page = tab(viewport={"width": width, "height": 800}).open("vms?at=21")
     page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
-    slider = page.get_by_label("Entry of the log")
+    slider = page.get_by_label("Point in history")
     place = slider.bounding_box()
     page.route("**/v1/pool/state?*", lambda route: None)
 

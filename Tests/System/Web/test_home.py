@@ -151,9 +151,9 @@ def test_the_history_is_searched_by_the_server(tab, pool):
 
     page.get_by_label("Search the events").fill("needle HAYSTACK")
 
-    expect(page.locator(".events li")).to_have_count(1)
+    expect(page.locator(".events .rows-body [role=row]")).to_have_count(1)
     expect(page).to_have_url(re.compile(r"text=needle\+HAYSTACK"))
     page.reload()
     expect(page.get_by_label("Search the events")).to_have_value("needle HAYSTACK")
-    expect(page.locator(".events li")).to_contain_text(["haystack"])
+    expect(page.locator(".events .rows-body [role=row]")).to_contain_text(["haystack"])
     screen.check()

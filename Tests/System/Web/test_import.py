@@ -105,12 +105,12 @@ def test_a_file_that_is_refused(tab, pool, tmp_path):
 
 def test_a_template_from_several_files(tab, pool, tmp_path):
     screen = tab()
-    page = screen.open("storage")
+    page = screen.open("storage?tab=templates")
     dialog = page.get_by_role("dialog")
     page.get_by_role("button", name="Upload").click()
     dialog.locator("input[type=file]").set_input_files(esxi_folder(tmp_path))
     dialog.get_by_role("button", name="Upload").click()
-    page.get_by_role("button", name="Make a template").click()
+    page.get_by_role("button", name="Create template").click()
     for network in ("VM Network", "Backup"):
         dialog.get_by_label(f'Network for "{network}"').select_option("xenbr0")
     dialog.get_by_role("button", name="Create").click()

@@ -73,7 +73,7 @@ def test_backticks_become_code(tab):
     page = tab().open("licences")
     page.route("**/v1/events?*", lambda route: route.fulfill(json=with_message(route.fetch().json(), "Run `ovm doctor` <now>, not `this.")))
     page.get_by_role("link", name="History").click()
-    event = page.locator(".events li").first
+    event = page.locator(".events .rows-body [role=row]").first
     expect(event).to_contain_text("Run ovm doctor <now>, not `this.")
     expect(event.locator("code")).to_have_text("ovm doctor")
 

@@ -37,7 +37,7 @@ def test_the_whole_way(browser, pool):
     page.get_by_role("button", name="Start").click()
     expect(status).to_have_text("Running")
     page.get_by_role("button", name="Stop", exact=True).click()
-    page.get_by_label("Switch off now").check()
+    page.get_by_label("Force off").check()
     page.get_by_role("dialog").get_by_role("button", name="Stop", exact=True).click()
     expect(status).to_have_text("Off")
 

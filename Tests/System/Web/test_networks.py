@@ -179,7 +179,7 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     page.get_by_role("dialog").get_by_label("Network").select_option("lab")
     expect(page.get_by_role("dialog")).not_to_contain_text("Empty: DHCP")
     answer(page, "Attach", {"Address": "10.0.31.20"})
-    row = network.get_by_role("listitem").filter(has_text="1: lab")
+    row = network.get_by_role("row").filter(has_text="1: lab")
     expect(row).to_contain_text("10.0.31.20/24, gateway 10.0.31.1")
     expect(page.locator(".answer-warnings")).to_contain_text("10.0.31.20")
     expect(firewall).to_contain_text("UDP 53")

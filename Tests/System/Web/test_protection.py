@@ -14,7 +14,7 @@ def test_the_length_of_the_lease_changes(tab, pool):
     screen = tab()
     page = screen.open("settings")
     page.get_by_role("button", name="Set up", exact=True).click()
-    page.get_by_label("Seconds of a lease").fill("20")
+    page.get_by_label("Lease time in seconds").fill("20")
     page.get_by_role("dialog").get_by_role("button", name="Save").click()
 
     expect(page.get_by_role("definition").filter(has_text="25 s")).to_be_visible()

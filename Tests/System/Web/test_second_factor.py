@@ -139,7 +139,7 @@ def test_an_administrator_requires_it_and_removes_a_lost_one(visitor, administra
         store_codes(page)
         expect(page.get_by_role("heading", name="Machines", exact=True)).to_be_visible()
 
-        admin.get_by_role("link", name="People").click()
+        admin.get_by_role("link", name="Users").click()
         cell = admin.get_by_role("row", name="udo").locator("[data-label='Second factor']")
         expect(cell).to_have_text("On")
         admin.get_by_role("button", name="Actions for udo").click()

@@ -56,7 +56,7 @@ def test_a_snapshot_from_its_creation_to_its_deletion(tab, pool, ledger):
     pool.run("vm", "start", "ledger")
     screen = tab()
     page = screen.open("vms/ledger?tab=snapshots")
-    row = page.get_by_role("listitem").filter(has_text="before the update")
+    row = page.get_by_role("row").filter(has_text="before the update")
 
     page.get_by_role("button", name="Take a snapshot").click()
     page.get_by_label("Name").fill("good")
@@ -65,11 +65,12 @@ def test_a_snapshot_from_its_creation_to_its_deletion(tab, pool, ledger):
     page.get_by_label("Include the memory").check()
     answer(page, "Take snapshot")
     choose(page, "good", "Change expiry")
-    expect(row).to_contain_text("with memory · expires")
+    expect(row).to_contain_text("with memory")
+    expect(row.locator("[data-label=Expires] time")).to_be_visible()
     expect(page.get_by_label("Delete automatically").locator("option:checked")).to_contain_text("As before")
     page.get_by_label("Delete automatically").select_option("Never")
     answer(page, "Save")
-    expect(row).not_to_contain_text("expires")
+    expect(row.locator("[data-label=Expires]")).to_have_text("–")
 
     pool.run("vm", "stop", "ledger", "--force")
     write(disk(pool, "ledger"), b"new")

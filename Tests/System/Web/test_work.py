@@ -231,7 +231,7 @@ def test_the_drawer_cancels_a_task_and_shows_a_failure(tab, pool):
 def test_a_dialog_keeps_typed_text(tab):
     screen = tab()
     page = screen.open("servers")
-    page.get_by_role("link", name="People", exact=True).click()
+    page.get_by_role("link", name="Users", exact=True).click()
     dialog, question = page.get_by_role("dialog").first, page.get_by_role("dialog", name="Discard your text?")
     page.get_by_role("button", name="New account").click()
     page.keyboard.press("Escape")
