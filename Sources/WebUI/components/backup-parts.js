@@ -211,7 +211,10 @@ const COLUMNS = [
     note: ({ vm, otherPool, kind }) => !vm && (otherPool ? `of pool ${otherPool}` : kind === "disk" ? "disk" : "deleted machine"),
   },
   { title: "Time", kind: "time", value: ({ time }) => time, note: ({ consistency }) => consistency && CONSISTENCIES[consistency] },
-  { title: "Status", status: ({ state }) => STATE_LOOKS[state], note: ({ verifiedAt }) => verifiedAt && html`<${Time} at=${verifiedAt} />` },
+  {
+    title: "Status", status: ({ state }) => STATE_LOOKS[state],
+    note: ({ verifiedAt }) => verifiedAt && html`<${Time} at=${verifiedAt} />`,
+  },
   { title: "Plan", value: ({ plan }) => plan ?? "Manual" },
   { id: "target", title: "Target", value: ({ target }) => target },
   { title: "Size", kind: "number", value: ({ disks }) => disks.reduce((sum, disk) => sum + disk.bytes, 0), format: sizeOfBytes },

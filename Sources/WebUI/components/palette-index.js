@@ -233,9 +233,18 @@ export const COMMANDS = [
   { button: "Add a key", also: "ssh", page: "people?tab=you" },
   { button: "New token", also: "api", page: "people?tab=you" },
   { title: "Add a server", also: "join token", button: "New join token", isImmediate: true, page: "settings", role: "administrator" },
-  { title: "Pool settings", also: "overcommit voters disk paths time", button: "Change", card: "Pool", page: "settings", role: "administrator" },
-  { title: "High availability", also: "settings ha lease", button: "Set up", card: "High availability", page: "settings", role: "administrator" },
-  { title: "Capacity settings", also: "admission balance threshold", button: "Change", page: "servers?tab=failures", role: "administrator" },
+  {
+    title: "Pool settings", also: "overcommit voters disk paths time", button: "Change", card: "Pool",
+    page: "settings", role: "administrator",
+  },
+  {
+    title: "High availability", also: "settings ha lease", button: "Set up", card: "High availability",
+    page: "settings", role: "administrator",
+  },
+  {
+    title: "Capacity settings", also: "admission balance threshold", button: "Change",
+    page: "servers?tab=failures", role: "administrator",
+  },
   { title: "Alert settings", also: "delivery mail smtp webhook notifications", page: "alerts", role: "administrator" },
   { title: "Pool address", also: "settings virtual ip", page: "settings" },
   { title: "Certificate", also: "settings tls authority", page: "settings" },

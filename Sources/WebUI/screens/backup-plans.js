@@ -112,12 +112,18 @@ function PlanDialog({ plan, targets, onClose }) {
 
 /** @type {Column<API.BackupPlan>[]} */
 const COLUMNS = [
-  { id: "name", title: "Name", value: ({ name }) => name, note: ({ freeze, test }) => [freeze && "Freezes guests", test && "Weekly restore test"] },
+  {
+    id: "name", title: "Name", value: ({ name }) => name,
+    note: ({ freeze, test }) => [freeze && "Freezes guests", test && "Weekly restore test"],
+  },
   {
     title: "Status", note: ({ due }) => due > 0 && `${count(due, "backup")} to go`,
     status: ({ isOn }) => (isOn ? { word: "Enabled", symbol: "done", tone: "good" } : { word: "Disabled", symbol: "off", tone: "quiet" }),
   },
-  { title: "Machines", value: selection, note: ({ machines, targets }) => `${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}` },
+  {
+    title: "Machines", value: selection,
+    note: ({ machines, targets }) => `${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
+  },
   {
     title: "Schedule", note: ({ days }) => days.length < 7 && days.map(capital).join(", "),
     value: ({ everyHours, at, timeZone }) => `${everyHours === 24 ? "At" : `Every ${count(everyHours, "hour")} from`} ${at} (${timeZone})`,

@@ -269,7 +269,10 @@ function targetStatus({ fault, warnings, checkedAt }) {
 /** @type {Column<API.BackupTarget>[]} */
 const COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name },
-  { title: "Status", status: targetStatus, note: ({ fault, warnings = [] }) => [fault, ...warnings].map((one) => withRemedy(one?.cause, one?.remedy)) },
+  {
+    title: "Status", status: targetStatus,
+    note: ({ fault, warnings = [] }) => [fault, ...warnings].map((one) => withRemedy(one?.cause, one?.remedy)),
+  },
   {
     title: "Location", value: ({ address }) => address,
     note: ({ readOnly, objectLockDays: days, hostKeys }) => [readOnly && "Read-only", days && `Object lock for ${count(days, "day")}`, ...hostKeys],

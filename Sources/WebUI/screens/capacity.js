@@ -102,7 +102,10 @@ const FAILURE_COLUMNS = [
       verdict(hasRoom, hasRoom ? `Room for ${count(protectedCount, "machine")}` : `No room for ${misfitCount ? digits(misfitCount) : "others"}`),
     note: ({ misfits }) => misfits.map(({ name, memoryMiB, cause }) => html`<a href=${`/ui/vms/${part(name)}`}>${name}</a> (${size(memoryMiB)}): ${cause}`),
   },
-  { title: "Other machines", draw: ({ unprotectedCount }) => (unprotectedCount ? `${digits(unprotectedCount)} would wait for the server` : "None") },
+  {
+    title: "Other machines",
+    draw: ({ unprotectedCount }) => (unprotectedCount ? `${digits(unprotectedCount)} would wait for the server` : "None"),
+  },
 ];
 
 /** @param {{ view: PoolView }} props */
@@ -127,7 +130,10 @@ const MOVE_COLUMNS = [
   { title: "From", value: ({ source }) => source },
   { title: "To", value: ({ target }) => target },
   { title: "Memory", kind: "number", value: ({ memoryMiB }) => memoryMiB, format: size },
-  { title: "Less load", kind: "number", value: ({ gainPermille }) => Math.round(gainPermille / 10), format: (gain) => count(gain, "point") },
+  {
+    title: "Less load", kind: "number", value: ({ gainPermille }) => Math.round(gainPermille / 10),
+    format: (gain) => count(gain, "point"),
+  },
 ];
 
 /** @type {Column<Answer<"GET", "/pool/balance">["servers"][number]>[]} */

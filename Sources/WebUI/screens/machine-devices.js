@@ -218,7 +218,10 @@ function DetachDialog({ device, machine, onClose }) {
 
 /** @type {Column<Partial<API.MachineDisk> & { volume?: API.Volume }>[]} */
 const COLUMNS = [
-  { id: "name", title: "Device", draw: ({ device }) => device ?? "Disk", note: (disk) => (disk.isCDROM ? "CD" : disk.isReadOnly && "read-only") },
+  {
+    id: "name", title: "Device", draw: ({ device }) => device ?? "Disk",
+    note: (disk) => (disk.isCDROM ? "CD" : disk.isReadOnly && "read-only"),
+  },
   {
     title: "Disk", draw: ({ volume, path }) => (volume ? `${volume.name}, ${size(volume.sizeMiB)}, in ${volume.repository}` : path || "No medium"),
     note: ({ volume }) => volume && volume.status !== "ready" && html`<${Status} status=${storageStatus(volume.status)} />`,

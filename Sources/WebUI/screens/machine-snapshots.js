@@ -96,7 +96,10 @@ const COLUMNS = [
   { title: "Time", kind: "time", value: ({ createdAt }) => createdAt },
   { title: "Consistency", value: ({ consistency }) => CONSISTENCIES[consistency], note: ({ memoryMiB }) => memoryMiB && "with memory" },
   { title: "Expires", kind: "time", value: ({ expiresAt }) => expiresAt },
-  { title: "Size", kind: "number", value: ({ disks, memoryMiB }) => disks.reduce((sum, disk) => sum + disk.sizeMiB, memoryMiB ?? 0), format: size },
+  {
+    title: "Size", kind: "number", value: ({ disks, memoryMiB }) => disks.reduce((sum, disk) => sum + disk.sizeMiB, memoryMiB ?? 0),
+    format: size,
+  },
 ];
 
 /** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */

@@ -56,7 +56,10 @@ const COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name, link: ({ name }) => `/ui/networks/${part(name)}`, note: kindOf },
   { title: "Status", status: readiness, note: causes },
   { title: "Access", value: usersOf },
-  { title: "IP ranges", value: ({ ranges }) => ranges.map(({ range }) => range).join(", "), note: ({ ranges }) => ranges.map(usage).join(", ") },
+  {
+    title: "IP ranges", value: ({ ranges }) => ranges.map(({ range }) => range).join(", "),
+    note: ({ ranges }) => ranges.map(usage).join(", "),
+  },
   { title: "Machines", kind: "number", value: ({ machineCount }) => machineCount },
 ];
 

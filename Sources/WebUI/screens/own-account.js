@@ -125,7 +125,10 @@ function SSHKeys({ account, canAct }) {
 
 /** @type {Column<API.AccessToken>[]} */
 const TOKEN_COLUMNS = [
-  { id: "name", title: "Name", value: ({ label, isSession }) => label || (isSession ? "A login" : "Without a label"), note: ({ role }) => role },
+  {
+    id: "name", title: "Name", value: ({ label, isSession }) => label || (isSession ? "A login" : "Without a label"),
+    note: ({ role }) => role,
+  },
   { title: "Expires", kind: "time", value: ({ expiresAt }) => expiresAt, note: ({ expiresAt }) => !expiresAt && "Never" },
 ];
 

@@ -165,7 +165,10 @@ const item = (action, { name }, send) => menuItem(action, () => attempt(action, 
 
 /** @type {Column<API.Account>[]} */
 const ACCOUNT_COLUMNS = [
-  { id: "name", title: "Name", value: ({ name }) => name, draw: ({ name, isYours }) => html`${name} ${isYours && html`<span class="badge">you</span>`}` },
+  {
+    id: "name", title: "Name", value: ({ name }) => name,
+    draw: ({ name, isYours }) => html`${name} ${isYours && html`<span class="badge">you</span>`}`,
+  },
   { title: "Status", status: ({ status }) => STATUSES[status] },
   { title: "Role", value: ({ role }) => role },
   { title: "Groups", value: ({ groups }) => groups.join(", ") },
@@ -224,9 +227,18 @@ const GROUP_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name },
   { title: "Members", value: ({ members }) => members.join(", ") },
   { title: "Machines", kind: "number", value: (group) => group.machineCount, link: ({ name }) => `/ui/vms?q=${part(name)}` },
-  { title: "Memory", kind: "number", value: (group) => group.usedMemoryMiB, format: size, note: ({ memoryLimitMiB: most }) => most && `of ${size(most)}` },
-  { title: "Virtual CPUs", kind: "number", value: (group) => group.usedVirtualCPUs, note: ({ virtualCPULimit: most }) => most && `of ${most}` },
-  { title: "Disks", kind: "number", value: (group) => group.usedDiskMiB, format: size, note: ({ diskLimitMiB: most }) => most && `of ${size(most)}` },
+  {
+    title: "Memory", kind: "number", value: (group) => group.usedMemoryMiB, format: size,
+    note: ({ memoryLimitMiB: most }) => most && `of ${size(most)}`,
+  },
+  {
+    title: "Virtual CPUs", kind: "number", value: (group) => group.usedVirtualCPUs,
+    note: ({ virtualCPULimit: most }) => most && `of ${most}`,
+  },
+  {
+    title: "Disks", kind: "number", value: (group) => group.usedDiskMiB, format: size,
+    note: ({ diskLimitMiB: most }) => most && `of ${size(most)}`,
+  },
 ];
 
 /** @param {{ groups: API.Group[], isAdministrator: boolean, again: () => void, run: Run }} props */

@@ -130,7 +130,7 @@ async function makeDisks({ file, made }, form) {
 /** @type {Column<API.Volume>[]} */
 const PACKAGE_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name },
-  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause }) => cause },
+  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause, remedy }) => withRemedy(cause, remedy) },
   { title: "Content", draw: ({ contents }) => (contents ? count(contents.members.length, "disk image") : "Being inspected") },
 ];
 
@@ -209,7 +209,10 @@ function BackUpDialog({ volume, onClose }) {
 /** @type {Column<API.Volume>[]} */
 const VOLUME_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name },
-  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause, kind, approved }) => [cause, kind === "iso" && !approved && "not approved"] },
+  {
+    title: "Status", status: ({ status }) => storageStatus(status),
+    note: ({ cause, remedy, kind, approved }) => [withRemedy(cause, remedy), kind === "iso" && !approved && "not approved"],
+  },
   { title: "Size", kind: "number", value: ({ sizeMiB }) => sizeMiB || undefined, format: size },
   { title: "Used by", value: ({ machines, template }) => machines[0] ?? template, draw: usedBy },
   { title: "Repository", value: ({ repository }) => repository },
@@ -324,7 +327,10 @@ const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
 /** @type {Column<API.Template>[]} */
 const TEMPLATE_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name, note: ({ description }) => description },
-  { title: "Status", status: ({ status }) => storageStatus(status), note: ({ cause }) => cause },
+  {
+    title: "Status", status: ({ status }) => storageStatus(status),
+    note: ({ cause, remedy, approved }) => [withRemedy(cause, remedy), !approved && "not approved"],
+  },
   { title: "CPUs", kind: "number", value: ({ virtualCPUs }) => virtualCPUs },
   { title: "Memory", kind: "number", value: ({ memoryMiB }) => memoryMiB, format: size },
   { title: "Disks", kind: "number", value: ({ disks }) => disks.length },
