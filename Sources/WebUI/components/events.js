@@ -12,6 +12,12 @@ const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 /** @param {API.Event} event */
 const isBad = (event) => BAD.test(event.kind) || (event.code === "machine-has-status" && event.arguments?.status === "Error");
 
+/**
+ * The pool stores a rename under both names, because people search for either of them.
+ * @param {API.Event} event @param {API.Event | undefined} last
+ */
+const isRepetition = (event, last) => event.index === last?.index && event.kind === last.kind && event.message === last.message;
+
 /** @type {Column<API.Event>[]} */
 const COLUMNS = [
   {
@@ -43,7 +49,7 @@ export function EventList({ query = {}, version, limit = 200 }) {
     <div class="events">
       <${Table}
         label="Log"
-        items=${value?.events.filter((event) => !view.isPast || event.index <= view.index).reverse()}
+        items=${value?.events.filter((event, at, all) => (!view.isPast || event.index <= view.index) && !isRepetition(event, all[at - 1])).reverse()}
         columns=${COLUMNS}
         keyOf=${({ index, ordinal }) => `${index}.${ordinal}`}
         empty=${html`

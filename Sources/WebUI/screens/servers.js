@@ -31,7 +31,8 @@ const COLUMNS = [
     title: "Memory",
     isOnPhone: true,
     value: (server) => used(server, "memoryMiB"),
-    draw: (server) => server.roles.length > 0 && html`<${Meter} share=${used(server, "memoryMiB")} note=${`${size(server.free.memoryMiB)} free`} />`,
+    draw: (server) => server.roles.length > 0 && !isLost(server) &&
+      html`<${Meter} share=${used(server, "memoryMiB")} note=${`${size(server.free.memoryMiB)} free`} />`,
   },
   {
     id: "cpus",
@@ -39,7 +40,8 @@ const COLUMNS = [
     rank: 3,
     title: "Virtual CPUs",
     value: (server) => used(server, "virtualCPUs"),
-    draw: (server) => server.roles.length > 0 && html`<${Meter} share=${used(server, "virtualCPUs")} note=${`${digits(server.free.virtualCPUs)} free`} />`,
+    draw: (server) => server.roles.length > 0 && !isLost(server) &&
+      html`<${Meter} share=${used(server, "virtualCPUs")} note=${`${digits(server.free.virtualCPUs)} free`} />`,
   },
   {
     id: "versions",

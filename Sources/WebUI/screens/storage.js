@@ -80,8 +80,9 @@ function UploadDialog({ kind, mayFetch, onClose }) {
 }
 
 /** @param {API.Volume} volume */
-function usedBy({ machines, template }) {
-  if (!machines.length) return template && `template ${template}`;
+function usedBy(volume) {
+  const { machines, template } = volume;
+  if (!machines.length) return template ? `template ${template}` : formerUse(volume);
   return machines.map((name, index) => html`${index > 0 && ", "}<a href=${`/ui/vms/${part(name)}`}>${name}</a>`);
 }
 

@@ -56,7 +56,7 @@ def test_new_objects_get_the_chosen_group(small_pool, tmp_path):
     (folder / "System.img").write_bytes(DISK)
     (folder / "vm.cfg").write_text(f"name = 'found'\nbuilder = 'hvm'\nmemory = 64\ndisk = ['file:{folder}/System.img,hda,w']\n")
     pool.run("group", "create", "lab", "--memory", "1536M")
-    pool.run("storage", "add", str(tmp_path / "old"), "--name", "old")
+    pool.run("storage", "create", str(tmp_path / "old"), "--name", "old")
     page = screen.open("storage?tab=repositories")
     dialog = page.get_by_role("dialog")
 
