@@ -24,7 +24,8 @@ enum AlertWords {
         The pool's certificate authority {days?expires in {days} {days>1?days|day}|has expired}. Clients reject all servers after its \
         end. => Replace the authority[: `ovm pool authority rotate`].
         """,
-        .alertCheckFails: "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|Run `ovm doctor` there.}",
+        .alertCheckFails:
+            "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|[Run `ovm doctor` there|Check these servers].}",
         .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
         .alertGuestsCrashed: """
         {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}. => Read the last \
