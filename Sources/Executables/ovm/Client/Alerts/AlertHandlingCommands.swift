@@ -12,7 +12,7 @@ extension AlertCommands {
                   ovm alert acknowledge 7 --reason "the technician comes at 9"
                 """)
 
-        @Argument(help: "The number of the alert, from `ovm alert ls`.")
+        @Argument(help: "The number of the alert, from `ovm alert ls`.", completion: .listedAlerts)
         var id: UInt64
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
@@ -36,7 +36,7 @@ extension AlertCommands {
                   ovm alert mute 7 --expires 8h --reason "the switch is being replaced"
                 """)
 
-        @Argument(help: "The number of the alert, from `ovm alert ls`.")
+        @Argument(help: "The number of the alert, from `ovm alert ls`.", completion: .listedAlerts)
         var id: UInt64
         @Option(help: ArgumentHelp("The length of the mute, such as 30m, 8h or 7d. At most 365d.", valueName: "time"))
         var expires: TimeArgument
@@ -65,7 +65,7 @@ extension AlertCommands {
                   ovm alert reset 7
                 """)
 
-        @Argument(help: "The number of the alert, from `ovm alert ls`.")
+        @Argument(help: "The number of the alert, from `ovm alert ls`.", completion: .listedAlerts)
         var id: UInt64
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
