@@ -76,6 +76,7 @@ struct CommandTreeTests {
         #expect(try counts("vm stop a --force --no-wait") == [0, 1, 1, 0])
         #expect(try counts("vm rm b") == [0, 1, 0, 0])
         #expect(try counts("vm show b") == [1, 0, 0, 1])
+        #expect(try report("pool set --allow-disk-path /nowhere").warnings.map(\.code) == ["disk-path-without-storage"])
         #expect(try report("vm stop").errors.map(\.code) == ["wrong-usage"])
     }
 }

@@ -7,6 +7,7 @@ struct ReportCollector: Sendable {
     enum Part: Sendable {
         case result(JSONValue)
         case task(TaskDocument)
+        case warning(FindingDocument)
         case fault(CommandFault)
         /// The only virtual machine that the command has selected.
         case object(String)
@@ -50,6 +51,7 @@ struct ReportCollector: Sendable {
             switch part {
             case .result(let value): report.results.append(value)
             case .task(let task): tasks[task.id] = task
+            case .warning(let warning): report.warnings.append(warning)
             case .object(let name): object = name
             case .fault(var fault):
                 fault.object = fault.object ?? object

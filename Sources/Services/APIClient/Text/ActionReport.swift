@@ -6,6 +6,7 @@ package struct ActionReport: NamedDocument, Decodable, Sendable {
     /// The objects for which the action has succeeded.
     package var results: [JSONValue] = []
     package var tasks: [TaskDocument] = []
+    package var warnings: [FindingDocument] = []
     /// Empty exactly if the exit status is 0.
     package var errors: [CommandFault] = []
 
