@@ -119,6 +119,31 @@ struct NextStartRouteTests {
         #expect(after.nextStart?.obstacle != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
     }
 
+    @Test("an administrator who saves one more device does not lend a user the right to a disk")
+    func lendsNoRights() async throws {
+        try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS/data.img"]}"#).status == 200)
+        try await saveDisk(as: "ulla")
+        let added = try await scene.send("POST", "/v1/vms/web01/interfaces?atNextStart=true", #"{"interface": "bridge=xenbr0"}"#)
+        try #require(added.status == 200, "\(added.text)")
+        try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"disallowDiskPaths": ["/OVS/data.img"]}"#).status == 200)
+        try await end(by: "reboot")
+
+        let after = try await machine()
+        #expect(after.nextStart?.obstacle != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
+    }
+
+    @Test("the obstacle of a saved interface does not name the machine that has taken its address")
+    func hidesHolder() async throws {
+        let interface = "mac=00:16:3e:01:02:77,bridge=xenbr0"
+        _ = try await scene.send("POST", "/v1/vms/web01/interfaces?atNextStart=true", #"{"interface": "\#(interface)"}"#)
+        let text = #"name = 'secret'\nmemory = 64\nbuilder = 'hvm'\nvif = ['\#(interface)']"#
+        _ = try await scene.send("POST", "/v1/vms", #"{"configuration": "\#(text)"}"#)
+
+        let state = await scene.gateway.state
+        let obstacle = PoolView(state, seenBy: .everything).obstacleToNextStart(of: try #require(state.machines[id]))
+        #expect(obstacle?.code == Message.savedDevicesOutdated.code)
+    }
+
     @Test("a reboot leaves the change saved if the server has no room")
     func needsRoom() async throws {
         try await change(#""memoryMiB": 6000, "atNextStart": true"#)
