@@ -156,6 +156,25 @@ struct VolumeTests {
         #expect(try pool.volume("ova").state == .ready && pool.task(task).state == .failed)
     }
 
+    @Test("a failed import deletes no disk that another machine has had")
+    func keepsUsedDiskOfImport() throws {
+        var pool = try StorageScene()
+        let member = PackageMember(name: "m", format: .raw, length: 1, size: Mebibytes(1))
+        try pool.makeVolume("ova", .upload(bytes: 3, nil), kind: .package, size: 1, contents: PackageContents(members: [member]))
+        let first = try StorageScene.volume("first", .imported(from: try StorageScene.reference("ova"), member: "m"))
+        let definition = try StorageScene.machine("erp", new: [first, try StorageScene.volume("empty")])
+        pool.scene.apply(.createMachine(definition))
+        let task = try #require(pool.scene.state.storageJobs.keys.first)
+        pool.scene.report(task, .done(StorageFindings()))
+        let other = try StorageScene.machine("other", disks: [definition.requirements.disks[0]])
+        pool.scene.apply(.createMachine(other))
+        pool.scene.apply(.machine(.named(other.name), .delete(withDisks: false)))
+
+        pool.scene.report(task, .failed(cause: .foreign("full")))
+
+        #expect(try pool.volume("first").state == .ready)
+    }
+
     @Test("a package with too many or too long names is refused, whatever its server reports")
     func limitsContents() throws {
         var pool = try StorageScene()

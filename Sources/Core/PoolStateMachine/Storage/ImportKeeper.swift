@@ -20,6 +20,8 @@ struct ImportKeeper {
         else { return }
         // Somebody may have started the machine without its missing disk. Its other disks then have new data.
         guard machine.epoch == PlacementEpoch.none else { return }
+        // Another machine may have written to a disk that was ready early.
+        guard !state.storage.volumes(of: machine).contains(where: { $0.madeWith == id && $0.formerUse != nil }) else { return }
         do throws(Refused) {
             _ = try state.perform(.machine(.numbered(id), .delete(withDisks: true)), as: task.principal.withoutToken)
         } catch {
