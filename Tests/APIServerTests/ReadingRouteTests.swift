@@ -79,6 +79,18 @@ struct ReadingRouteTests {
         #expect(pool.free == ResourcesDocument(memoryMiB: 11_264, virtualCPUs: 30, networkKbps: 1_980_000))
     }
 
+    @Test("without a master, the pool says so at once, and its alerts can still be read")
+    func masterlessPool() async throws {
+        let scene = try await Scene()
+        await scene.gateway.loseMaster()
+        await scene.gateway.silenceMaster()
+
+        let pool = try await scene.send("GET", "/v1/pool?consistency=stale").document(Answered<PoolDocument>.self)
+        let alerts = try await scene.send("GET", "/v1/alerts?consistency=stale")
+
+        #expect(pool.meta.master == nil && alerts.status == 200)
+    }
+
     @Test("a server whose agent waits for an operator shows the necessary command, and so does the pool")
     func blockedServer() async throws {
         let scene = try await Scene()

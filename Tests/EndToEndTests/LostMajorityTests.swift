@@ -28,8 +28,9 @@ struct LostMajorityTests {
         for server in pool.file.servers.dropFirst() { pool.kill(server.name) }
         let lines = [
             "vm ls", "vm show web01", "vm tag ls web01", "server ls", "rule ls", "task ls", "event ls", "pool show", "pool show --at 5",
-            "pool diff 5..6", "pool status", "vm explain \(near)", "vm console \(near) --log",
+            "pool diff 5..6", "vm explain \(near)", "vm console \(near) --log",
         ]
+        let status = try ovm("pool status")
         let readings = try lines.map { ($0, try ovm($0)) }
         let json = try ovm("vm ls -o json")
         let check = try ovm("vm migrate \(near) --dry-run")
@@ -45,6 +46,8 @@ struct LostMajorityTests {
         }
 
         #expect(healthy.status == 0 && healthy.errors.isEmpty, "\(healthy)")
+        #expect(status.status == 3 && status.errors.hasPrefix(note), "\(status)")
+        #expect(status.output.contains("knows no Server Pool Master") && status.output.contains("recover"), "\(status)")
         for (line, reading) in readings {
             #expect(reading.status == 0 && !reading.output.isEmpty, "\(line): \(reading)")
             #expect(reading.errors.hasPrefix(note) && reading.errors.hasSuffix(" old.\n"), "\(line): \(reading.errors)")

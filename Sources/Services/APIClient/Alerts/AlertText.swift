@@ -34,7 +34,6 @@ package enum AlertText {
 
     /// Adds the alerts to the status of the pool.
     static func add(_ alerts: [AlertDocument], to list: inout PropertyList) {
-        if alerts.isEmpty { list.add("alerts", "none") }
         for alert in alerts { list.add("alert \(alert.id)", status: "\(status(of: alert)), \(alert.message.followed(by: alert.remedy))") }
     }
 

@@ -3,6 +3,12 @@ import PoolModel
 
 /// The pool as text for people.
 package enum PoolText {
+    /// The alert about a lost majority waits for its hold time, and the status must not.
+    private static let withoutMaster = """
+        This server knows no Server Pool Master, so it can change nothing, and its alerts may be out of date. Start the agents that are \
+        down. More than half of the voting servers must be running. If too many are lost for good, read `ovm pool recover --help`.
+        """
+
     package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument?, alerts: [AlertDocument]) -> PropertyList {
         let pool = answered.document
         let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
@@ -12,6 +18,11 @@ package enum PoolText {
         list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
+        if answered.meta.master == nil {
+            list.add("alerts", withoutMaster)
+        } else if alerts.isEmpty {
+            list.add("alerts", "none")
+        }
         AlertText.add(alerts, to: &list)
         list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
         list.add(

@@ -9,7 +9,7 @@ struct PoolStatusCommand: AsyncParsableCommand {
         discussion: """
             If the pool has no master, the command shows the last known state and its age.
 
-            Exit status 3: no server answered, or you used --fresh and the pool has no master.
+            Exit status 3: no server answered, or the pool has no master.
 
               ovm pool status
               ovm pool status -o json
@@ -20,9 +20,11 @@ struct PoolStatusCommand: AsyncParsableCommand {
     @OptionGroup var watch: WatchOption
 
     func run() async throws {
+        let isWatching = watch.watch != nil
         try await ClientSession.look(options, watch) { client, console in
             let status = try await client.status()
             try console.show(status) { PoolText.properties(of: status.pool, room: status.room, alerts: status.alerts) }
+            if status.pool.meta.master == nil, !isWatching { throw ExitCode(3) }
         }
     }
 }
