@@ -7,6 +7,11 @@ import VolumeStorage
 
 /// Writes, syncs and deletes a file in the data directory and in the repositories.
 struct StorageCheck: Sendable {
+    struct Space {
+        let freeMiB: Double
+        let sizeMiB: Double
+    }
+
     let server: ThisServer
     let calls: BoundedCalls
 
@@ -20,7 +25,7 @@ struct StorageCheck: Sendable {
             }
             if !isRoot, access(folder, W_OK) != 0, errno == EACCES { return .skipped(.storage, "Only root can write to \(folder).") }
             let written = Self.write(in: folder, else: .dataDirectoryUnusable)
-            return written.status == .failed ? written : Self.space(in: folder) ?? written
+            return written.status == .failed ? written : Self.lackOfSpace(dataDirectory: folder, measure: Self.space) ?? written
         }
         return result ?? .failed(.dataDirectoryUnusable, "The data directory \(path) did not answer \(calls.within).")
     }
@@ -59,12 +64,19 @@ struct StorageCheck: Sendable {
     }
 
     /// The agent halts when it cannot write, so the warning must come long before.
-    private static func space(in folder: String) -> CheckResult? {
+    static func lackOfSpace(dataDirectory: String, measure: (String) -> Space?) -> CheckResult? {
+        for folder in [dataDirectory, "/"] {
+            guard let space = measure(folder), space.freeMiB < 2_048, space.freeMiB < max(64, space.sizeMiB / 10) else { continue }
+            return .failed(.dataDiskNearlyFull, "The disk with \(folder) has only \(Int(space.freeMiB)) MiB free.")
+        }
+        return nil
+    }
+
+    private static func space(in folder: String) -> Space? {
         var space = statvfs()
         guard statvfs(folder, &space) == 0, space.f_blocks > 0 else { return nil }
-        let free = Double(space.f_bavail) * Double(space.f_frsize) / 1_048_576
-        guard free < 2_048, Double(space.f_bavail) < Double(space.f_blocks) / 10 || free < 64 else { return nil }
-        return .failed(.dataDiskNearlyFull, "The disk with the data directory \(folder) has only \(Int(free)) MiB free.")
+        let block = Double(space.f_frsize) / 1_048_576
+        return Space(freeMiB: Double(space.f_bavail) * block, sizeMiB: Double(space.f_blocks) * block)
     }
 
     private static func write(in folder: String, else fault: ServerFault) -> CheckResult {

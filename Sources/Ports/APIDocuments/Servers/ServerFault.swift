@@ -65,7 +65,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .firstBootFails: "The seed image with a machine's cloud-init settings cannot be made."
         case .backupToolsFail: "The server cannot make backups."
         case .dataDirectoryUnusable: "The data directory cannot be used."
-        case .dataDiskNearlyFull: "The disk with the data directory is nearly full. The agent stops when that disk is full."
+        case .dataDiskNearlyFull: "The disk with / or with the data directory is nearly full. A full disk can stop the agent."
         case .repositoryUnwritable: "The server cannot write to a repository."
         case .repositorySilent: "A repository does not answer the server."
         case .consoleLogsOff: "The consoles of guests are not logged. xenconsoled needs the option --log=guest, and its folder."

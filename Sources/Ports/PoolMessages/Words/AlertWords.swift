@@ -201,8 +201,8 @@ enum AlertWords {
         The pool sends its alerts nowhere. => An administrator can set a recipient or a webhook[: `ovm alert set --help`].
         """,
         .alertSystemDiskNearlyFull: """
-        The system disk of server {server} is nearly full. The agent stops when its data directory has no more space. => Free some space \
-        on the server. `du -xh -d 2 /var` shows what takes it.{@server-show {server}}
+        The system disk of server {server} is nearly full. A full disk can stop the agent and other services. => Free some space \
+        on the server. `ovm doctor` there names the file system.{@server-show {server}}
         """,
         .alertSystemDiskSlow: """
         The system disk is slow on {servers}. A failover can take many seconds longer. => Move the agent's data directory to a faster \
