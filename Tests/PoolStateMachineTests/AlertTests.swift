@@ -175,6 +175,69 @@ struct AlertTests {
         #expect(pool.codes == [Message.alertSystemDiskNearlyFull.code, Message.alertMachinesFailed.code])
     }
 
+    @Test("a disk that fills up completely does not end its alert")
+    func keepsAlertOfFullDisk() throws {
+        var pool = try WatchedPool()
+        let server = pool.scene.state.activeServers[0]
+
+        for code in [FailedChecks.fullDisk, FailedChecks.unusableDisk] {
+            try pool.fail(FailedChecks(codes: [code]), on: server)
+            pool.pass(30, step: 5)
+        }
+
+        #expect(pool.codes == [Message.alertSystemDiskNearlyFull.code] && pool.messages == 1)
+    }
+
+    @Test("no machine waits for a repository that is back, although a server died during the loss")
+    func followsRepositoryBesideDeadServer() throws {
+        var pool = try WatchedPool()
+        let id = try pool.runWithDisk("web")
+        let home = pool.scene.state.machines[id]?.placement?.server
+        let servers = pool.scene.state.activeServers.map(\.id)
+        let dead = home == servers[1] ? servers[2] : servers[1]
+        for server in pool.scene.state.activeServers {
+            try pool.fail(FailedChecks.none.adding(silent: [StorageScene.identity]), on: server)
+        }
+        pool.pass(15, step: 5)
+
+        pool.scene.reach(dead, false)
+        for server in pool.scene.state.activeServers where server.id != dead { try pool.fail(FailedChecks.none, on: server) }
+        pool.pass(15, step: 5)
+
+        let cause = try #require(pool.scene.state.alerts.open.first).cause
+        #expect(cause.object == AlertObject(.repository, "main") && cause.severity == .warning && cause.machines.isEmpty)
+    }
+
+    @Test("a mute does not cover the same fault on another server")
+    func endsMuteForOtherServer() throws {
+        var pool = try WatchedPool()
+        let servers = pool.scene.state.activeServers
+        try pool.fail(FailedChecks(codes: ["no-bridge"]), on: servers[0])
+        pool.pass(100, step: 20)
+        try pool.handle(.mute(seconds: 750, reason: "known"))
+
+        try pool.fail(FailedChecks.none, on: servers[0])
+        try pool.fail(FailedChecks(codes: ["no-bridge"]), on: servers[1])
+        pool.pass(100, step: 20)
+
+        #expect(pool.scene.state.alerts.open.map { $0.muted == nil } == [true])
+    }
+
+    @Test("the mute of a nearly full repository ends when it takes no writes")
+    func endsMuteForUnwritable() throws {
+        var pool = try WatchedPool()
+        pool.use(percent: 91)
+        pool.pass(100, step: 20)
+        try pool.handle(.mute(seconds: 750, reason: "ordered"))
+        let server = pool.scene.state.activeServers[0]
+
+        try pool.fail(FailedChecks(codes: [FailedChecks.unwritable], repositories: [StorageScene.identity]), on: server)
+        pool.pass(100, step: 20)
+
+        #expect(pool.codes.contains(Message.alertRepositoryUnwritable.code))
+        #expect(pool.scene.state.alerts.open.allSatisfy { $0.muted == nil })
+    }
+
     @Test("a sound pool has only advice, and sends none of it")
     func advises() throws {
         var pool = try WatchedPool()

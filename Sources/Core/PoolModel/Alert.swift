@@ -61,6 +61,7 @@ package struct AlertCause: Hashable, Sendable {
     /// Whether the severity has risen, or further objects suffer. Advice does not get worse by its size.
     package func isWorse(than former: AlertCause) -> Bool {
         guard severity != .advice else { return false }
+        if object?.kind == .server, former.object != nil, object != former.object { return true }
         return severity > former.severity || extent > former.extent || !Set(former.machines).isSuperset(of: machines)
     }
 }

@@ -10,6 +10,7 @@ package struct FailedChecks: Hashable, Sendable {
     package static let silence = "repository-silent"
     package static let unwritable = "repository-unwritable"
     package static let fullDisk = "data-disk-nearly-full"
+    package static let unusableDisk = "data-directory-unusable"
     package static let inactiveHolder = "lease-holder-inactive"
 
     package init(codes: [String] = [], repositories: [UniqueIdentifier] = []) {

@@ -94,7 +94,8 @@ package struct AlertCauses {
             if !refused.isEmpty {
                 guard !roots.storage.repositories.contains(repository.id) else { return .unchanged(subject) }
                 let message = Message.alertRepositoryUnwritable(repository: name, servers: Message.naming(refused.map(\.name.text)))
-                return AlertFinding(subject, .warning, message, extent: refused.count, object: object, hold: ServerTroubles.hold)
+                // The greater extent ends the mute of a nearly full repository.
+                return AlertFinding(subject, .warning, message, extent: 1 + refused.count, object: object, hold: ServerTroubles.hold)
             }
             guard used >= (known == nil ? Self.nearlyFull.begin : Self.nearlyFull.end) else { return nil }
             return AlertFinding(subject, .warning, .alertRepositoryNearlyFull(repository: name), object: object, hold: .seconds(60))

@@ -10,12 +10,12 @@ struct AlertRoots {
     init(_ state: PoolState, at time: PoolTime) {
         self.state = state
         starts = StuckStarts(state)
-        servers = LostServers(state, starts, at: time)
         storage = LostRepositories(state)
+        servers = LostServers(state, starts, lostRepositories: storage.repositories, at: time)
     }
 
     /// Whether machines can use all servers and their storage. Otherwise an alert, or a maintenance, explains each lack of room.
-    var isPoolWhole: Bool { storage.repositories.isEmpty && state.activeServers.allSatisfy { $0.isUp && !$0.isInMaintenance } }
+    var isPoolWhole: Bool { !storage.isNeeded && state.activeServers.allSatisfy { $0.isUp && !$0.isInMaintenance } }
 
     /// The machines whose trouble no root explains. A machine that the subject's alert has already had its trouble before the root.
     func unexplained(_ machines: [StoredMachine], in subject: String) -> MachineGroup {

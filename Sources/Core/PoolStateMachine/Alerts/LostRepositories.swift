@@ -12,6 +12,8 @@ struct LostRepositories {
     private(set) var repositories: Set<RepositoryID> = []
     private(set) var machines: Set<VirtualMachineID> = []
     private(set) var serversWithoutSlots: Set<ServerID> = []
+    /// False while no machine and no lease needs one of the lost repositories.
+    private(set) var isNeeded = false
 
     private let state: PoolState
     private let servers: [Server]
@@ -62,7 +64,8 @@ struct LostRepositories {
         let hasSlots = state.leaseTerms?.slots == .repository(place)
         let isNeededByAll = hasSlots && state.protection.isAvailable
         let lacking = servers.filter { server in
-            guard server.isUp, !server.reaches(place) else { return false }
+            guard !server.reaches(place) else { return false }
+            guard server.isUp else { return former.contains(server.id) }
             if server.waits(for: place) || users.contains(server.id) || former.contains(server.id) { return true }
             return isNeededByAll && server.roles.contains(.virtualMachine) && !server.isInMaintenance
         }
@@ -71,9 +74,11 @@ struct LostRepositories {
         guard isLost || known != nil else { return }
         repositories.insert(repository.id)
         machines.formUnion(waiting.union(known?.machines ?? []))
-        if hasSlots { serversWithoutSlots.formUnion(former.union(lacking.map(\.id))) }
-        guard isLost else {
-            if servers.contains(where: { former.contains($0.id) && !$0.reaches(place) }) { findings.append(.unchanged(subject)) }
+        if hasSlots || !users.isEmpty || !machines.isEmpty { isNeeded = true }
+        if hasSlots { serversWithoutSlots.formUnion(former.union(lacking.map(\.id)).filter { state.servers[$0]?.isUp == true }) }
+        guard isLost else { return }
+        if !lacking.isEmpty, !servers.contains(where: \.isUp) {
+            findings.append(.unchanged(subject))
             return
         }
         let group = MachineGroup(waiting.compactMap(state.machines.stored))

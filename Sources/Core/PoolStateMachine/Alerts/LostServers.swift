@@ -13,10 +13,13 @@ struct LostServers {
 
     private let state: PoolState
     private let starts: StuckStarts
+    /// These have their own alerts.
+    private let lostRepositories: Set<RepositoryID>
 
-    init(_ state: PoolState, _ starts: StuckStarts, at time: PoolTime) {
+    init(_ state: PoolState, _ starts: StuckStarts, lostRepositories: Set<RepositoryID>, at time: PoolTime) {
         self.state = state
         self.starts = starts
+        self.lostRepositories = lostRepositories
         let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
         for server in state.activeServers {
             if !server.isUp {
@@ -43,7 +46,9 @@ struct LostServers {
                 $0.machine.lastServer == server.id || freed.contains($0.machine.id) && $0.machine.awaitedStart?.isRestart == false
             })
         let others = freed.subtracting(stuck.numbers).compactMap(state.machines.stored)
-        let local = state.repositories.values.filter { server.sees($0.place.identity) && state.isUnreachable($0) }
+        let local = state.repositories.values.filter {
+            server.sees($0.place.identity) && state.isUnreachable($0) && !lostRepositories.contains($0.id)
+        }
         let effects = Message.alertServerEffects(
             moved: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement != nil }).names,
             starting: MachineGroup(others.filter { $0.machine.awaitedStart != nil }).names,
@@ -57,7 +62,7 @@ struct LostServers {
         let affected = Set(others.map { $0.machine.id } + bound + stuck.numbers)
         findings.append(
             AlertFinding(
-                "server/\(server.id)", stuck.isEmpty ? fault.severity : .critical, fault.message, extent: 1 + stuck.count,
+                "server/\(server.id)", stuck.isEmpty ? fault.severity : .critical, fault.message, extent: 1 + stuck.count + local.count,
                 object: AlertObject(.server, server.name.text), machines: Array(affected), hold: fault.hold))
     }
 

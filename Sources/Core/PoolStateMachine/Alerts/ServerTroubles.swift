@@ -30,9 +30,12 @@ struct ServerTroubles {
     }
 
     private var fullDisks: [AlertFinding] {
-        servers(failing: FailedChecks.fullDisk).map {
+        // A disk that is completely full fails an earlier check.
+        let unknown = servers(failing: FailedChecks.unusableDisk).map { AlertFinding.unchanged("server/\($0.id)/disk") }
+        let full = servers(failing: FailedChecks.fullDisk).map {
             finding("server/\($0.id)/disk", .alertSystemDiskNearlyFull(server: $0.name), on: [$0], hold: .seconds(5))
         }
+        return full + unknown
     }
 
     private var checks: [AlertFinding] {
