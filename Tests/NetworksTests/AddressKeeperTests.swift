@@ -55,5 +55,9 @@ struct AddressKeeperTests {
         #expect(report.isHeld == wasHeld)
         #expect(report.fault?.code == (wasHeld ? nil : Message.poolAddressInUse.code))
         #expect(await host.calls == (wasHeld ? ["hold", "release"] : ["release"]))
+
+        // A successor finds the conflict again before its alert ends.
+        for _ in 0...10 { await keeper.keep(plan(age: .zero), as: "alpha") }
+        #expect(await keeper.unreported?.fault?.code == Message.poolAddressInUse.code)
     }
 }

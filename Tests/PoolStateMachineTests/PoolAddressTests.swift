@@ -47,6 +47,19 @@ struct PoolAddressTests {
         #expect(holders == [ServerID(5), ServerID(4), nil])
     }
 
+    @Test("the pool leaves the address to a server that has moved there, and opens one alert")
+    func sparesServer() throws {
+        var parts = try PoolScene(servers: 2).state.parts
+        parts.settings.address = PoolAddress("10.0.0.2/24")
+        let state = try PoolState(restoring: parts)
+
+        let plan = try #require(AddressPlan(state, master: PoolScene.one))
+        let findings = AlertCauses(state, at: state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: state.poolTime)
+
+        #expect(plan.server == nil)
+        #expect(findings.filter { $0.cause.subject == "address" }.map(\.cause.message.code) == [Message.alertPoolAddress.code])
+    }
+
     @Test("a server reports only about itself, and the report and the name end with the address")
     func takesReports() throws {
         var scene = try PoolScene(servers: 2)

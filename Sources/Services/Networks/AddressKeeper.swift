@@ -17,7 +17,7 @@ package actor AddressKeeper {
         var mayHold: Bool
         /// The result of the last probe.
         var conflict: AddressFault?
-        var rounds = 0
+        var roundsUntilProbe: Int
         var roundsHeld = 0
     }
 
@@ -94,26 +94,32 @@ package actor AddressKeeper {
     func keep(_ plan: AddressPlan?, as name: String) async {
         guard let plan, plan.server == server else { return await release() }
         if tenure?.report.address != plan.address || tenure?.port != plan.port { await release() }
-        var next =
-            tenure
-            ?? Tenure(port: plan.port, report: AddressReport(server: server, address: plan.address), mayHold: plan.report?.isHeld == true)
+        var next = tenure ?? newTenure(plan)
         if next.stored != plan.report?.certificate {
             next.stored = plan.report?.certificate
             next.report.certificate = next.stored
         }
-        // A move must not wait for a probe.
-        if next.rounds.isMultiple(of: Self.roundsBetweenProbes), next.rounds > 0 || !next.mayHold {
+        if next.roundsUntilProbe == 0 {
+            next.roundsUntilProbe = Self.roundsBetweenProbes
             next.conflict = await host.probe(plan.address)
             if next.conflict == nil { next.mayHold = true }
         }
         let failure = next.mayHold ? await hold(plan, &next) : next.conflict
         if failure == nil, !next.report.isHeld { log.info("This server holds the pool's address \(plan.address.ip).") }
-        next.rounds += 1
+        next.roundsUntilProbe -= 1
         next.roundsHeld = failure == nil ? next.roundsHeld + 1 : 0
         next.report.isHeld = failure == nil
         next.report.fault = (failure ?? next.conflict)?.message(about: plan.address, on: name).bounded
         tenure = next
         unreported = next.report == plan.report ? nil : next.report
+    }
+
+    /// A move must not wait for a probe. But the probe must come before the alert of a lasting conflict ends.
+    private func newTenure(_ plan: AddressPlan) -> Tenure {
+        let isMove = plan.report?.isHeld == true
+        return Tenure(
+            port: plan.port, report: AddressReport(server: server, address: plan.address), mayHold: isMove,
+            roundsUntilProbe: isMove ? Self.roundsOfAnnouncing : 0)
     }
 
     private func hold(_ plan: AddressPlan, _ next: inout Tenure) async -> AddressFault? {

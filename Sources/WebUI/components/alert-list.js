@@ -47,6 +47,7 @@ const SUBJECT_PAGES = {
   delivery: "/ui/alerts",
   secrets: "/ui/alerts",
   "web-certificate": "/ui/settings",
+  address: "/ui/settings",
   authority: "/ui/settings",
   "restore-tests": "/ui/backups",
 };

@@ -8,6 +8,7 @@ extension Message {
     package static let poolAddressNameInvalid = Message(code: "pool-address-name-invalid")
     package static let poolAddressNeeded = Message(code: "pool-address-needed")
     package static let poolAddressOfMachine = Message(code: "pool-address-of-machine")
+    package static let poolAddressOfServer = Message(code: "pool-address-of-server")
     package static let poolAddressOutsideSubnets = Message(code: "pool-address-outside-subnets")
     package static let serverHasPoolAddress = Message(code: "server-has-pool-address")
 }

@@ -6,7 +6,7 @@ package struct AddressPlan: Hashable, Sendable {
     package let name: String?
     /// The query port of the oldest server. All servers use it at the address, so that a move changes no URL.
     package let port: Int
-    /// Nil without a master.
+    /// Nil without a master, and while a server has the address as its own.
     package let server: ServerID?
     /// The last report, which may be that of a former holder.
     package let report: AddressReport?
@@ -24,7 +24,8 @@ package struct AddressPlan: Hashable, Sendable {
             (Self.distance(of: server, from: address.subnet), server.id == master ? 0 : 1, server.id)
         }
         let present = servers.filter { $0.id == master || $0.isSessionOpen && $0.isReachable }
-        server = master == nil ? nil : present.min { rank($0) < rank($1) }?.id
+        let mayBeHeld = master != nil && state.serverAtPoolAddress == nil
+        server = mayBeHeld ? present.min { rank($0) < rank($1) }?.id : nil
     }
 
     /// 0 for a server that is probably in the subnet. The pool knows neither the address behind a host name, nor further cards.
@@ -52,9 +53,16 @@ extension PoolState {
         return .none
     }
 
+    /// A server that has moved to the pool's address. A holder would cut it off.
+    fileprivate var serverAtPoolAddress: Server? {
+        guard let ip = settings.address?.ip else { return nil }
+        return activeServers.first { $0.knownAddresses.contains(ip) }
+    }
+
     var addressFinding: AlertFinding? {
-        guard let report = addressReport, let fault = report.fault else { return nil }
-        return AlertFinding("address", .warning, .alertPoolAddress(address: report.address.ip, cause: fault), hold: .seconds(10))
+        let clash = serverAtPoolAddress.map { Message.poolAddressOfServer(server: $0.name) }
+        guard let ip = settings.address?.ip, let fault = clash ?? addressReport?.fault else { return nil }
+        return AlertFinding("address", .warning, .alertPoolAddress(address: ip, cause: fault), hold: .seconds(10))
     }
 }
 
@@ -65,6 +73,7 @@ extension PoolView {
         let ip = plan.address.ip
         let host = plan.name ?? (ip.version == .v4 ? "\(ip)" : "[\(ip)]")
         let holder = state.activeServers.first { $0.id == plan.report?.server && $0.isReachable }
-        return ("https://\(host):\(plan.port)/", plan.report?.isHeld == true ? holder?.id : nil)
+        let isHeld = plan.report?.isHeld == true && state.serverAtPoolAddress == nil
+        return ("https://\(host):\(plan.port)/", isHeld ? holder?.id : nil)
     }
 }

@@ -24,6 +24,9 @@ enum AddressWords {
         A virtual machine has the address {address}. => Choose another address, or change that of the machine[. \
         `ovm vm ls --address {address}` finds it].
         """,
+        .poolAddressOfServer: """
+        Server {server} has moved to this address. => Give the pool another one[: `ovm pool set --address ADDRESS/PREFIX`].
+        """,
         .poolAddressOutsideSubnets: """
         Server {server} has no interface in the subnet {subnet}. => Give the pool an address in a subnet of all servers, with \
         the same prefix length[: `ovm pool set --address ADDRESS/PREFIX`].
