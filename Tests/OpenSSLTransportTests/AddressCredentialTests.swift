@@ -4,10 +4,28 @@ import Testing
 
 @Suite("The certificate of the pool's address")
 struct AddressCredentialTests {
+    @Test("only a first contact gets the key and the host of the holder")
+    func namesHolder() throws {
+        let pool = try LaboratoryPool()
+        let key = try PrivateKey.generate()
+        let own = try pool.authority.issueServerCertificate(id: 1, for: SigningRequest(key: key), names: ["10.0.0.1", "localhost"])
+        let query = CurrentTLSContext(try pool.queryServer(TLSCredential(certificate: own, key: key)))
+        let shared = try AddressCredential(nil, names: ["10.0.0.10"], authority: pool.authority, beside: query, at: .now).context
+        let first = try EmbeddedPair(accepting: shared, connecting: TLSContext(.firstContact))
+        let other = try EmbeddedPair(accepting: shared, connecting: pool.queryClient(nil))
+
+        try first.exchange()
+        try other.exchange()
+
+        let peer = try #require(first.connectingSeen.seen.handshake?.peer)
+        #expect(peer.publicKeyFingerprint == key.publicKeyFingerprint && peer.host == "10.0.0.1")
+        #expect(other.connectingSeen.seen.tlsErrors == [.certificateRefused(.noIdentity)])
+    }
+
     @Test("it has no identity, and stays the same until its names, its issuer or its age demand a new key")
     func renews() throws {
         let pool = try LaboratoryPool()
-        let query = try pool.queryServer(pool.server(1))
+        let query = CurrentTLSContext(try pool.queryServer(pool.server(1)))
         let names = ["10.0.0.10", "pool.example"]
         let first = try AddressCredential(nil, names: names, authority: pool.authority, beside: query, at: .now).stored
         func next(_ names: [String], _ authority: CertificateAuthority, days: Int = 0) throws -> WebCertificate {

@@ -10,7 +10,8 @@ package struct AddressCredential: Sendable {
     ///
     /// - Parameter query: the context of the query port. The new context also shows its certificate of the organisation.
     package init(
-        _ known: WebCertificate?, names: [String], authority: CertificateAuthority, beside query: TLSContext, at time: CertificateTime
+        _ known: WebCertificate?, names: [String], authority: CertificateAuthority, beside query: CurrentTLSContext,
+        at time: CertificateTime
     ) throws(TLSError) {
         let credential: TLSCredential
         if let known, known.names == names, let read = Self.read(known), Self.isCurrent(read, authority, at: time) {
@@ -22,7 +23,8 @@ package struct AddressCredential: Sendable {
             chain: credential.certificate.pem, privateKey: credential.key.pem, names: names,
             expiresAt: PoolTime(milliseconds: credential.certificate.notAfter.secondsSinceEpoch * 1_000))
         context = try TLSContext(
-            .queryServer(pool: authority.pool, authority: authority.certificate, credential: credential), web: query.web)
+            .queryServer(pool: authority.pool, authority: authority.certificate, credential: credential), web: query.context.web,
+            holder: query)
     }
 
     /// Whether this authority has issued the certificate, and no renewal is due.

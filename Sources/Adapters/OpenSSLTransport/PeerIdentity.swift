@@ -7,6 +7,8 @@ package struct PeerIdentity: Hashable, Sendable {
     package let publicKeyFingerprint: SHA256Digest
     /// The SHA-256 of the certificate. Each renewal changes it.
     package let certificateFingerprint: SHA256Digest
+    /// The host of the server's query port, by its certificate. Only a first contact reads it.
+    package internal(set) var host: String?
 
     /// Combines an identity with the digests of its key and certificate.
     package init(identity: CertificateIdentity, publicKeyFingerprint: SHA256Digest, certificateFingerprint: SHA256Digest) {

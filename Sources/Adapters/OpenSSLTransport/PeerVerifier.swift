@@ -74,10 +74,12 @@ struct PeerVerifier: Sendable {
             X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED)
             throw .unknownServer(identity)
         }
-        return PeerIdentity(
+        var peer = PeerIdentity(
             identity: identity,
             publicKeyFingerprint: fingerprint,
             certificateFingerprint: SHA256Digest(of: DER.encode { i2d_X509(leaf, $0) }))
+        if pool == nil { peer.host = SubjectAlternativeNames.names(of: leaf).first }
+        return peer
     }
 
     private func verify(_ store: OpaquePointer) throws(CertificateRefusal) {

@@ -19,6 +19,10 @@ package final class TLSContext: @unchecked Sendable {
     package let configuration: TLSConfiguration
     let verifier: PeerVerifier
     let web: CurrentWebCredential?
+    private let holder: CurrentTLSContext?
+
+    /// A first contact asks for this name. At the pool's address, it then gets the certificate of the server that holds the address.
+    static let holderName = "ovm-server.invalid"
 
     /// The largest size of the certificates that a peer may present, in bytes.
     private static let peerChainByteLimit = 32 * 1024
@@ -31,9 +35,11 @@ package final class TLSContext: @unchecked Sendable {
 
     /// Makes a context.
     ///
-    /// - Parameter web: the certificate for clients that ask for one of its names.
+    /// - Parameters:
+    ///   - web: the certificate for clients that ask for one of its names.
+    ///   - holder: the server's own context, if this is the context of the pool's address.
     /// - Throws: ``TLSError/libraryFailed(operation:queue:)`` or ``TLSError/authoritiesUnreadable(path:queue:)``.
-    package init(_ configuration: TLSConfiguration, web: CurrentWebCredential? = nil) throws(TLSError) {
+    package init(_ configuration: TLSConfiguration, web: CurrentWebCredential? = nil, holder: CurrentTLSContext? = nil) throws(TLSError) {
         ERR_clear_error()
         guard let handle = SSL_CTX_new(TLS_method()) else {
             throw .libraryFailed(operation: "making a TLS context", queue: OpenSSLFailure.takeQueue())
@@ -42,12 +48,12 @@ package final class TLSContext: @unchecked Sendable {
         self.configuration = configuration
         verifier = PeerVerifier(configuration)
         self.web = web
+        self.holder = holder
         try restrictProtocol()
         try presentCredential()
         try demandCertificate()
-        guard web != nil else { return }
-        SSL_CTX_set_cert_cb(
-            handle, { ssl, _ in ssl.flatMap { TLSSession.session(of: $0)?.context.web?.credential?.present(in: $0) } ?? 1 }, nil)
+        guard web != nil || holder != nil else { return }
+        SSL_CTX_set_cert_cb(handle, { ssl, _ in ssl.flatMap { TLSSession.session(of: $0)?.context.chooseCertificate(in: $0) } ?? 1 }, nil)
     }
 
     deinit { SSL_CTX_free(handle) }
@@ -62,6 +68,15 @@ package final class TLSContext: @unchecked Sendable {
         case .queryClient, .webClient: precondition(side == .connecting, "a client cannot accept connections")
         }
         return OpenSSLHandler(session: try TLSSession(context: self, side: side), limits: limits)
+    }
+
+    /// Returns 1, or 0 if the handshake must fail.
+    private func chooseCertificate(in ssl: OpaquePointer) -> Int32 {
+        guard let own = holder?.context.configuration.credential, let name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name),
+            String(cString: name) == Self.holderName
+        else { return web?.credential?.present(in: ssl) ?? 1 }
+        SSL_certs_clear(ssl)
+        return withExtendedLifetime(own) { SSL_use_cert_and_key(ssl, own.certificate.handle, own.key.handle, nil, 1) }
     }
 
     private func restrictProtocol() throws(TLSError) {

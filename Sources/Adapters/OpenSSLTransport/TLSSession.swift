@@ -46,6 +46,7 @@ final class TLSSession {
         if case .website(let host, _) = context.configuration.trust, host.contains(where: \.isLetter), !host.contains(":") {
             _ = ovm_SSL_set_tlsext_host_name(handle, host)
         }
+        if case .anyServer = context.configuration.trust { _ = ovm_SSL_set_tlsext_host_name(handle, TLSContext.holderName) }
         switch side {
         case .accepting: SSL_set_accept_state(handle)
         case .connecting: SSL_set_connect_state(handle)

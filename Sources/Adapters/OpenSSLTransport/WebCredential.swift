@@ -53,8 +53,7 @@ package final class WebCredential: @unchecked Sendable {
     /// The certificates as PEM text, without anything else that their file had, such as a key.
     package var chainText: [UInt8] { chain.flatMap(\.pem) }
 
-    /// Shows this certificate in a handshake, if the client has asked for one of its names. `ovm` asks for no name, so it always gets the
-    /// server's own key.
+    /// Shows this certificate in a handshake, if the client has asked for one of its names. `ovm` never does that.
     ///
     /// - Returns: 1, or 0 if the handshake must fail.
     func present(in ssl: OpaquePointer) -> Int32 {

@@ -63,6 +63,17 @@ def check_refusals(site):
             require(answer.get("code") == code, f"The address {address} got the answer {answer}.")
 
 
+def check_login(site):
+    server = holder(site)
+    path = f"{site.folder}/login.json"
+    password = os.urandom(12).hex()
+    site.ask("POST", "/v1/accounts", {"name": "ben", "role": "manager", "password": password})
+    key = site.ask("GET", f"/v1/servers/{server.name}")["key"]
+    run(site.program, "login", "--name", "ben", "--server", ADDRESS, "--server-key", key, "--pool", path, text=f"{password}\n")
+    with open(path) as file:
+        require(f"{server.address}:{API_PORT}" in file.read(), "The pool file lacks the holder's own address.")
+
+
 def open_page(playwright, site):
     """Logs in after a click through the warning. Chromium then accepts only this one certificate."""
     browser = playwright.chromium.launch(
@@ -170,6 +181,7 @@ def main():
         check_refusals(site)
         site.ovm("pool", "set", "--address", f"{ADDRESS}/24", "--address-name", NAME)
         require(holder(site).name == answering(site), "The master does not answer at the address.")
+        check_login(site)
         with sync_playwright() as playwright:
             page = open_page(playwright, site)
             for title, (begin, end) in FAULTS.items():

@@ -14,17 +14,43 @@ package enum FirstContact {
         at address: NetworkAddress, limits: ClientLimits = ClientLimits(), group: any EventLoopGroup
     ) async throws(ClientError) -> PoolFile {
         let peer = try await identity(of: address, limits, group)
-        let key = peer.publicKeyFingerprint
-        // The port for the other agents shows the same certificate, but answers no requests. A person should learn that before typing a
-        // password.
         do {
-            let context = try TLSContext(.queryClient(pool: peer.identity.pool, serverKey: key))
-            let connection = try await HTTPConnection.open(address, tls: context, limits: limits, group: group)
-            let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: API.health.path(), headers: ["Host": address.description])
-            _ = try await connection.exchange(head, body: nil, limits: limits)
+            return try await pool(of: peer, at: address, limits, group)
+        } catch AttemptFailure.untrusted {
+            // The pool's address shows the key of its holder only to a first contact.
+            return try await pool(ofHolder: peer, of: address, limits, group)
         } catch {
             throw wrongPort(address)
         }
+    }
+
+    /// The file gets the server's own address, because the pool's address moves to servers with other keys.
+    private static func pool(
+        ofHolder peer: PeerIdentity, of address: NetworkAddress, _ limits: ClientLimits, _ group: any EventLoopGroup
+    ) async throws(ClientError) -> PoolFile {
+        guard let host = peer.host, let own = NetworkAddress("\(host):\(address.port)") ?? NetworkAddress("[\(host)]:\(address.port)")
+        else { throw wrongPort(address) }
+        do {
+            return try await pool(of: peer, at: own, limits, group)
+        } catch {
+            throw .taskFailed(
+                cause: """
+                    The server that holds \(address) does not answer at its own address \(own). `ovm` must reach the servers themselves. \
+                    Check DNS and the firewall, or name a server: `ovm login --server HOST:PORT`.
+                    """)
+        }
+    }
+
+    /// The port for the other agents shows the same certificate, but answers no requests. A person should learn that before typing a
+    /// password.
+    private static func pool(
+        of peer: PeerIdentity, at address: NetworkAddress, _ limits: ClientLimits, _ group: any EventLoopGroup
+    ) async throws -> PoolFile {
+        let key = peer.publicKeyFingerprint
+        let context = try TLSContext(.queryClient(pool: peer.identity.pool, serverKey: key))
+        let connection = try await HTTPConnection.open(address, tls: context, limits: limits, group: group)
+        let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: API.health.path(), headers: ["Host": address.description])
+        _ = try await connection.exchange(head, body: nil, limits: limits)
         let server = PoolFile.Server(name: address.host, query: address.description, key: key.hexadecimal)
         return PoolFile(pool: peer.identity.pool, servers: [server])
     }
@@ -69,17 +95,7 @@ package enum FirstContact {
             throw .taskFailed(cause: "\(failure) Check the address and the port, and that the server's agent is running.")
         }
         defer { channel.close(promise: nil) }
-        do {
-            return try await identity.futureResult.get()
-        } catch TLSError.certificateRefused(.noIdentity) {
-            throw .taskFailed(
-                cause: """
-                    \(address) answers, but not with the key of an ovm server. Name one of the servers, not the address of the pool, and \
-                    check the port (the default is \(NetworkAddress.standardAPIPort)).
-                    """)
-        } catch {
-            throw wrongPort(address)
-        }
+        do { return try await identity.futureResult.get() } catch { throw wrongPort(address) }
     }
 }
 

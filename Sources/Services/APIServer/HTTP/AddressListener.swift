@@ -32,7 +32,7 @@ final class AddressListener: Sendable {
         }
         let credential: AddressCredential
         do {
-            credential = try AddressCredential(known, names: names, authority: authority, beside: configuration.tls.context, at: .now)
+            credential = try AddressCredential(known, names: names, authority: authority, beside: configuration.tls, at: .now)
         } catch {
             throw NetworkError(error.message)
         }

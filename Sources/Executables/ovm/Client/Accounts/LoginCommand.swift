@@ -30,7 +30,7 @@ struct LoginCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @Option(help: "The name of your account (default: the command asks for it).") var name: String?
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
-    @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
+    @Option(help: ArgumentHelp("A server, or the pool's address. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
     @Option(
         help: ArgumentHelp(
@@ -109,18 +109,19 @@ struct LoginCommand: AsyncParsableCommand {
         }
         let pool = try await FirstContact.pool(at: address, group: MultiThreadedEventLoopGroup.singleton)
         let key = pool.servers.map(\.key).joined()
+        let reached = pool.servers.map(\.query).joined()
         if let serverKey {
             guard serverKey.lowercased() == key else {
                 throw ClientError.badRequest(
                     cause: """
-                        The server \(address) has the key \(key), which does not match --server-key. Check the address and the key that \
+                        The server \(reached) has the key \(key), which does not match --server-key. Check the address and the key that \
                         you entered. If both are right, somebody may be intercepting the connection.
                         """)
             }
         } else {
             Console.note(
                 """
-                Before you log in, check that \(address) is the right server. Its key has this fingerprint:
+                Before you log in, check that \(reached) is the right server. Its key has this fingerprint:
                   \(key)
                 Ask your administrator for the correct fingerprint (the line `key` in `ovm server show NAME`).
 
