@@ -25,7 +25,7 @@ struct DutyTests {
 
         #expect(early.isEmpty)
         #expect(opened.map(\.way) == ["mail", "webhook"] && ended.map(\.way) == ["mail", "webhook"])
-        #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("OVER") == true)
+        #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("RESOLVED") == true)
         #expect(opened.allSatisfy { $0.text.contains("ovm server declare-dead beta") })
         #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["over alert-server-unreachable"])
         #expect(scene.table.all.map(\.unsent) == [[]])

@@ -27,7 +27,7 @@ struct AlertLetter: Sendable {
     // MARK: Words
 
     private static func status(of alert: Alert) -> String {
-        alert.isOpen ? alert.cause.severity.rawValue.uppercased() : alert.isNotice ? "NOTICE" : "OVER"
+        alert.isOpen ? alert.cause.severity.rawValue.uppercased() : alert.isNotice ? "NOTICE" : "RESOLVED"
     }
 
     /// The words of an alert, in one line. They may contain foreign texts, such as an error of Xen.
@@ -57,7 +57,7 @@ struct AlertLetter: Sendable {
             guard let end = alert.endedAt else {
                 return "\(Self.status(of: alert)): \(Self.words(of: alert)) (Alert\(number), since \(since))"
             }
-            return "OVER: This is no longer so: \(Self.words(of: alert)) (Alert\(number), from \(since) to \(Self.moment(end)))"
+            return "RESOLVED: This is no longer so: \(Self.words(of: alert)) (Alert\(number), from \(since) to \(Self.moment(end)))"
         }
     }
 
@@ -113,7 +113,7 @@ struct AlertLetter: Sendable {
         let text = "[ovm \(pool)] " + paragraphs.joined(separator: "\n").replacing("<", with: "\u{2039}").replacing("@", with: "@\u{200B}")
         let list = alerts.map { alert -> JSONValue in
             var members: [String: JSONValue] = [
-                "id": .integer(Int64(clamping: alert.id)), "status": .text(alert.isOpen ? "open" : "over"),
+                "id": .integer(Int64(clamping: alert.id)), "status": .text(alert.isOpen ? "open" : "resolved"),
                 "severity": .text(alert.cause.severity.rawValue), "subject": .text(alert.cause.subject),
                 "code": .text(alert.cause.message.code), "message": .text(Self.words(of: alert)),
                 "since": .text(APITime(milliseconds: alert.cause.since.milliseconds).description),

@@ -31,7 +31,7 @@ enum AlertWords {
         {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}. => Read the last \
         output of {vm}[: `ovm vm console {vm} --log`].{@vm-console {vm}}
         """,
-        .alertIsOver: "Alert {alert} ({kind}) is over.",
+        .alertIsOver: "Alert {alert} ({kind}) is resolved.",
         .alertLeaseOnOtherStorage: """
         A server has mounted a copy of {path}, so not all servers find the beats of {servers}{rest? and {rest} more}. \
         The pool cannot restart the machines of these servers after a failure. => Mount the same storage on all servers.

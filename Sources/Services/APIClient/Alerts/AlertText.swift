@@ -43,7 +43,7 @@ package enum AlertText {
     }
 
     private static func status(of alert: AlertDocument) -> String {
-        guard alert.endedAt == nil else { return "over" }
+        guard alert.endedAt == nil else { return "resolved" }
         return alert.severity + (alert.muted != nil ? ", muted" : alert.acknowledged != nil ? ", acknowledged" : "")
     }
 

@@ -11,7 +11,7 @@ struct AlertCommands: AsyncParsableCommand {
         commandName: "alert", abstract: "Show the pool's alerts, and send them by mail or to a webhook.",
         discussion: """
             The pool has one open alert for each cause, such as a lost server or a full repository. The alert ends by itself when the \
-            cause is gone. The master sends each alert, and sends it again when it is over. It sends no advice.
+            cause is gone. The master sends each alert, and sends it again when it is resolved. It sends no advice.
 
               ovm alert ls
               ovm alert set --mail-to ops@example.org --mail-server smtp://mail.example.org
@@ -29,7 +29,7 @@ struct AlertCommands: AsyncParsableCommand {
                   ovm alert ls --all -o wide
                 """)
 
-        @Flag(help: "Also list the newest alerts that are over.")
+        @Flag(help: "Also list the newest alerts that are resolved.")
         var all = false
         @OptionGroup var options: ReadingOptions
         @OptionGroup var watch: WatchOption
