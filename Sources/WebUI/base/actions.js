@@ -7,7 +7,7 @@ import { now } from "./pool.js";
 import { dismissTasks } from "./work.js";
 
 /** @param {Pick<API.Machine, "operations">} machine @param {Action} action */
-export const allows = (machine, action) => machine.operations.includes(ACTIONS[action].needs);
+export const allows = (machine, action) => machine.operations.some((operation) => operation === ACTIONS[action].needs);
 
 /**
  * The number of machines that allow each action, as `[action, number]`. Many machines allow the same, so each kind is tested once.
@@ -67,9 +67,10 @@ export function dismiss(machine) {
 
 /** The requests that the pool has refused or not answered. They have no task that would report their failure. */
 export const refusedRequests = () =>
-  [...requests]
-    .filter(([id, { problem, task }]) => problem && !task && now.machines.has(id))
-    .map(([id, { word, problem }]) => ({ machine: now.machines.get(id), word, problem, dismiss: () => set(id, null) }));
+  [...requests].flatMap(([id, { word, problem, task }]) => {
+    const machine = now.machines.get(id);
+    return problem && !task && machine ? [{ machine, word, problem, dismiss: () => set(id, null) }] : [];
+  });
 
 export function useRequests() {
   const [version, setVersion] = useState(0);
@@ -83,7 +84,7 @@ export function useRequests() {
 
 /**
  * Runs an action. Returns the problem if the pool refuses it, and otherwise nothing.
- * @param {API.Machine} machine @param {MachineAction} action @param {ActionBody} body
+ * @param {API.Machine} machine @param {MachineAction} action @param {ActionBody} [body]
  */
 export function act(machine, action, body = ACTIONS[action].body) {
   return ask(machine, ACTIONS[action].word, () => request("POST", `/vms/${part(machine.name)}/${action}`, { body }));
@@ -119,7 +120,7 @@ export async function change(machine, word, send) {
 /**
  * Sends any request about a machine, and shows its progress there.
  * @param {API.Machine} machine @param {string} word
- * @param {() => Promise<{ meta: API.Meta, task?: number | { id: number } }>} send
+ * @param {() => Promise<{ meta: API.Meta, task?: number | { id?: number } }>} send
  */
 export async function ask(machine, word, send) {
   set(machine.id, { word, isWaiting: true });
@@ -138,7 +139,7 @@ export async function ask(machine, word, send) {
 function settle() {
   for (const [id, asked] of requests) {
     if (asked.index === undefined || now.index < asked.index) continue;
-    const task = asked.task && now.tasks.get(asked.task);
+    const task = now.task(asked.task);
     if (task?.status === "failed") {
       set(id, {
         word: asked.word,

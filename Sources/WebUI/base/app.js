@@ -60,11 +60,11 @@ function useKeys(openPalette) {
 /** @param {{ onLogOut: () => Promise<void> }} props */
 function Screens({ onLogOut }) {
   const route = useRoute();
-  const [palette, setPalette] = useState(/** @type {string} */ (null));
-  const [refusal, setRefusal] = useState(/** @type {Problem} */ (null));
+  const [palette, setPalette] = useState(/** @type {string | null} */ (null));
+  const [refusal, setRefusal] = useState(/** @type {Problem | null} */ (null));
   const { Screen, isFullWindow, ...rest } = screenAt(route.path);
   const hasStorage = useSession().features.includes("storage");
-  const extras = (EXTRAS.get(Screen) ?? []).filter((kind) => hasStorage || kind === "tasks");
+  const extras = ((Screen && EXTRAS.get(Screen)) ?? []).filter((kind) => hasStorage || kind === "tasks");
   const { view, problem } = useMoment(Number(route.query.get("at")) || 0, extras);
   useKeys(setPalette);
   const warnings = useWarnings();
@@ -117,8 +117,8 @@ function Door({ session, onLogIn }) {
 }
 
 function App() {
-  const [session, setSession] = useState(/** @type {Session} */ (null));
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [session, setSession] = useState(/** @type {Session | null} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const wait = (/** @type {Promise<Session>} */ reading) =>
     reading.then(
       (found) => {
@@ -156,4 +156,5 @@ function App() {
   `;
 }
 
-render(html`<${App} />`, document.getElementById("app"));
+const place = document.getElementById("app");
+if (place) render(html`<${App} />`, place);

@@ -25,19 +25,19 @@ export class Census {
 
   /**
    * Takes the new document of a machine, and the one before. Either can be missing.
-   * @param {number} id @param {API.Machine} old @param {API.Machine} [machine]
+   * @param {number} id @param {API.Machine | undefined} old @param {API.Machine} [machine]
    */
   replace(id, old, machine) {
     if (old && needsAttention(old)) this.attention.delete(id);
-    else if (old) this.quiet.set(old.status, this.quiet.get(old.status) - 1);
-    if (old?.server && old.server !== machine?.server) this.servers.get(old.server).delete(id);
+    else if (old) this.quiet.set(old.status, (this.quiet.get(old.status) ?? 0) - 1);
+    if (old?.server && old.server !== machine?.server) this.servers.get(old.server)?.delete(id);
 
     if (!machine) return;
     if (needsAttention(machine)) this.attention.set(id, machine);
     else this.quiet.set(machine.status, (this.quiet.get(machine.status) ?? 0) + 1);
     if (!machine.server) return;
     if (!this.servers.has(machine.server)) this.servers.set(machine.server, new Map());
-    this.servers.get(machine.server).set(id, machine);
+    this.servers.get(machine.server)?.set(id, machine);
   }
 
   /**

@@ -7,7 +7,8 @@ document.addEventListener("pointerover", (/** @type {On<PointerEvent>} */ event)
   // The rows of a list use their elements again, so a title must not stay.
   titled?.removeAttribute("title");
   titled = undefined;
-  for (let element = event.target; element && !element.title; element = element.parentElement) {
+  const target = /** @type {HTMLElement | null} */ (event.target);
+  for (let element = target; element && !element.title; element = element.parentElement) {
     if (getComputedStyle(element).textOverflow !== "ellipsis" || element.scrollWidth <= element.clientWidth) continue;
     if (element.closest("[title]")) return;
     titled = element;

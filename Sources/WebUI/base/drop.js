@@ -7,7 +7,7 @@ function areaOf({ target }) {
   return field.type === "file" && !field.disabled ? { area: label ?? field, field } : {};
 }
 
-/** @type {HTMLElement} */
+/** @type {HTMLElement | undefined} */
 let marked;
 /** @param {HTMLElement} [area] */
 function mark(area) {
@@ -16,25 +16,24 @@ function mark(area) {
   marked?.setAttribute("data-over", "");
 }
 
-/** @param {string} kind @param {(event: On<DragEvent>) => void} listener */
+/** @param {string} kind @param {(event: On<DragEvent>, transfer: DataTransfer) => void} listener */
 const onFiles = (kind, listener) =>
   document.addEventListener(kind, (/** @type {On<DragEvent>} */ event) => {
     if (!event.dataTransfer?.types.includes("Files")) return;
     // Beside an area, the browser would open the file instead of this page.
     event.preventDefault();
-    listener(event);
+    listener(event, event.dataTransfer);
   });
 
-onFiles("dragover", (event) => {
+onFiles("dragover", (event, transfer) => {
   mark(areaOf(event).area);
-  event.dataTransfer.dropEffect = marked ? "copy" : "none";
+  transfer.dropEffect = marked ? "copy" : "none";
 });
 onFiles("dragleave", () => mark());
-onFiles("drop", (event) => {
+onFiles("drop", (event, { files, items }) => {
   mark();
   const { area, field } = areaOf(event);
   if (!area) return;
-  const { files, items } = event.dataTransfer;
   if ([...items].some((item) => item.webkitGetAsEntry()?.isDirectory)) area.dataset.refusal = "Drop the files, not their folder.";
   else if (files.length > 1 && !field.multiple) area.dataset.refusal = "Drop only one file.";
   else {

@@ -18,6 +18,7 @@ export class PoolFeed {
   documents;
   /** @type {Pick<Change, "index" | "master" | "age">} */
   latest;
+  kinds = KINDS;
 
   /** @param {(message: FeedMessage) => void} publish */
   constructor(publish) {
@@ -58,7 +59,7 @@ export class PoolFeed {
     if (this.state !== "connected") return;
     this.isPaused = true;
     this.run += 1;
-    this.source.close();
+    this.source?.close();
     clearTimeout(this.silence);
   }
 
@@ -107,7 +108,7 @@ export class PoolFeed {
       const reading = Promise.all(this.kinds.map(readList));
       const [pool, lists] = await Promise.all([get("/pool", query), reading]);
       if (!isCurrent()) return;
-      /** @type {Change} */
+      /** @type {Change & Required<Pick<Change, "gone">>} */
       const change = {
         index: Math.min(pool.meta.index, ...lists.map((list) => list.index)),
         master: pool.meta.master ?? null,

@@ -33,7 +33,7 @@ async function end({ machine: id, name, task, file, keepsFile, start }, isDone) 
 
 function check() {
   for (const one of begun) {
-    const task = now.tasks.get(one.task);
+    const task = now.task(one.task);
     if (one.task && !(now.isComplete && task?.endedAt)) continue;
     store(begun.filter((other) => other !== one));
     // After a refusal, the list still shows the package, and people can delete it there.

@@ -35,7 +35,10 @@ const SHIFTED = /^[A-Z~!@#$%^&*()_+{}|:"<>?]$/;
  * The key of a character in X11. Characters of Latin-1 have their own number, all others a range of their own.
  * @param {string} letter
  */
-const keysym = (letter) => (letter.codePointAt(0) < 0x100 ? letter.codePointAt(0) : 0x01000000 + letter.codePointAt(0));
+function keysym(letter) {
+  const number = letter.codePointAt(0) ?? 0;
+  return number < 0x100 ? number : 0x01000000 + number;
+}
 
 /**
  * @param {(keysym: number, code: string | undefined, isDown: boolean) => void} send
@@ -44,7 +47,7 @@ const keysym = (letter) => (letter.codePointAt(0) < 0x100 ? letter.codePointAt(0
 export function displayKeyboard(send) {
   const press = (/** @type {string[]} */ keys) => {
     // QEMU presses only the key that has the letter, as on a US keyboard.
-    const all = SHIFTED.test(keys.at(-1)) ? ["Shift", ...keys] : keys;
+    const all = SHIFTED.test(keys.at(-1) ?? "") ? ["Shift", ...keys] : keys;
     const move = (/** @type {boolean} */ isDown) => (/** @type {string} */ key) =>
       send(KEYS[key]?.[0] ?? keysym(key), KEYS[key]?.[1], isDown);
     all.forEach(move(true));
@@ -60,7 +63,8 @@ export function displayKeyboard(send) {
  */
 export function terminalKeyboard(send, wantsApplicationKeys) {
   const press = (/** @type {string[]} */ keys) => {
-    let text = KEYS[keys.at(-1)]?.[2] ?? keys.at(-1);
+    const last = keys.at(-1) ?? "";
+    let text = KEYS[last]?.[2] ?? last;
     if (wantsApplicationKeys()) text = text.replace(/^\x1b\[([A-D])$/, "\x1bO$1");
     if (keys.includes("Ctrl") && /^[ @-_a-z]$/.test(text)) text = String.fromCharCode(text.charCodeAt(0) & 0x1f);
     send(keys.includes("Alt") ? `\x1b${text}` : text);

@@ -33,7 +33,7 @@ function copyOfNow() {
 
 /**
  * The view with which the slider opens.
- * @type {PoolView}
+ * @type {PoolView | undefined}
  */
 let opening;
 
@@ -62,7 +62,7 @@ async function readPages(at, base) {
   do {
     const after = pages.at(-1)?.next;
     pages.push(await get("/pool/state", { at, ...(base && { base }), ...(after && { after }) }));
-  } while (pages.at(-1).next);
+  } while (pages.at(-1)?.next);
   return pages;
 }
 
@@ -104,8 +104,8 @@ async function move(shown, index, extras) {
 export function useMoment(index, extras) {
   /** @type {State<{ view: PoolView, problem?: Problem }>} */
   const [state, setState] = useState({ view: now });
-  /** @type {{ wanted?: string, index?: number, extras?: Kind[], isReading?: boolean, view?: PoolView }} */
-  const own = useRef({}).current;
+  /** @type {{ wanted?: string, index: number, extras: Kind[], isReading?: boolean, view?: PoolView }} */
+  const own = useRef({ index, extras }).current;
   const key = index ? `${index} ${extras}` : "";
   Object.assign(own, { wanted: key, index, extras });
   // A server restores one moment at a time. So a slider that moves skips the moments that it passes during a request.

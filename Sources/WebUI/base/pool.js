@@ -12,7 +12,7 @@ const KINDS = ["machines", "servers", "tasks", "rules", "repositories", "volumes
 const SHORTEST_PAUSE = 100;
 const LONGEST_PICTURE = 300;
 /** @param {Listed} a @param {Listed} b */
-const byName = (a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+const byName = ({ name: a = "" }, { name: b = "" }) => (a < b ? -1 : a > b ? 1 : 0);
 
 /** @typedef {{ documents: Listed[], places: Map<number, number>, names: Map<string, number>, changed: Set<number> }} Order */
 
@@ -36,6 +36,8 @@ export class PoolView {
   /** @type {{ [K in Kind]?: Order }} */ orders;
   /** @type {Census} */ census;
   /** @type {Set<() => void>} */ listeners = new Set();
+  /** @type {number | undefined} The timer of the next drawing. */ waiting;
+  cache = new Map();
 
   constructor({ isPast = false } = {}) {
     this.isPast = isPast;
@@ -48,7 +50,7 @@ export class PoolView {
     for (const kind of KINDS) this[kind] = new Map();
     Object.assign(this, { pool: null, index: 0, master: null, age: null, connection: "loading", isComplete: false });
     this.orders = {};
-    this.cache = new Map();
+    this.cache.clear();
     this.census = new Census();
   }
 
@@ -133,10 +135,16 @@ export class PoolView {
   /**
    * @template {Kind} K
    * @param {K} kind
-   * @param {string} name
+   * @param {string | null | undefined} name
    */
   named(kind, name) {
-    return this.list(kind)[this.order(kind).names.get(name)];
+    const place = name ? this.order(kind).names.get(name) : undefined;
+    return place === undefined ? undefined : this.list(kind)[place];
+  }
+
+  /** @param {number | undefined} id */
+  task(id) {
+    return id === undefined ? undefined : this.tasks.get(id);
   }
 
   /**
@@ -147,7 +155,11 @@ export class PoolView {
     const known = (this.orders[kind] ??= this.sort(kind));
     if (known.changed.size) {
       known.documents = known.documents.slice();
-      for (const id of known.changed) known.documents[known.places.get(id)] = this[kind].get(id);
+      for (const id of known.changed) {
+        const place = known.places.get(id);
+        const document = this[kind].get(id);
+        if (place !== undefined && document) known.documents[place] = document;
+      }
       known.changed.clear();
     }
     return known;
@@ -160,7 +172,7 @@ export class PoolView {
   sort(kind) {
     const documents = [...this.table(kind).values()].sort(byName);
     const places = new Map(documents.map((document, place) => [document.id, place]));
-    return { documents, places, names: new Map(documents.map(({ name }, place) => [name, place])), changed: new Set() };
+    return { documents, places, names: new Map(documents.map(({ name = "" }, place) => [name, place])), changed: new Set() };
   }
 
   /**
@@ -197,9 +209,10 @@ export class PoolView {
 
   /**
    * The volume that servers open under a path.
-   * @param {string} path
+   * @param {string | undefined} path
    */
   volumeAt(path) {
+    if (!path) return undefined;
     return this.once("volumes by path", () => new Map(this.list("volumes").map((volume) => [volume.path, volume]))).get(path);
   }
 

@@ -12,7 +12,7 @@ let shown = readAddress();
 /** Another value of these parts of the query replaces the forms of a screen. */
 const FORM_PARTS = ["tab", "from"];
 /** A form that opens the next screen after its success does that later than the click. So it needs no question. */
-const wouldDiscard = () => ["click", "keydown"].includes(window.event?.type) && hasTyped();
+const wouldDiscard = () => ["click", "keydown"].includes(window.event?.type ?? "") && hasTyped();
 
 /** The address bar follows a slider after it has rested for this time. Browsers are slow to change the address, and refuse to do it often. */
 const ADDRESS_DELAY = 250;
@@ -101,11 +101,11 @@ export function setQuery(changes, { isReplacing = true, isSliding = false } = {}
  * @param {On<MouseEvent>} event
  */
 function innerLink(event) {
-  /** @type {HTMLAnchorElement} */
+  /** @type {HTMLAnchorElement | null} */
   const link = event.target.closest?.("a[href]");
   if (!link || event.defaultPrevented || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)
     return;
-  if (link.getAttribute("href").startsWith("#")) return;
+  if (link.getAttribute("href")?.startsWith("#")) return;
   if (link.target || link.origin !== location.origin || !/^\/ui(\/|$)/.test(link.pathname) || link.hasAttribute("download"))
     return;
   return link;

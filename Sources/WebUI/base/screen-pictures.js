@@ -11,7 +11,7 @@ const LONGEST_LOOK = 12000;
 /**
  * `image` is a data URL. `bootedAt` names the run of the guest. A failure is kept too, so that the page does not try again by itself.
  * @typedef {{ image?: string, text?: string, failure?: string }} Sight
- * @typedef {Sight & { at: number, bootedAt: string }} ScreenPicture
+ * @typedef {Sight & { at: number, bootedAt?: string }} ScreenPicture
  */
 
 /** @param {string} name @param {string} kind */
@@ -30,21 +30,21 @@ export const hasDisplay = (machine, detail) =>
   Boolean(detail?.asksForDisplay) ||
   (machine.requirements.domainType === "hvm" && !/(^|;)\s*vnc\s*=\s*0/m.test(detail?.configuration ?? ""));
 
-/** @param {Session} session @param {API.Machine} machine */
+/** @param {OpenSession} session @param {API.Machine} machine */
 const placeOf = (session, machine) => `${PREFIX}${machine.uuid} of ${session.account.name}`;
 const places = () => Object.keys(sessionStorage).filter((place) => place.startsWith(PREFIX));
 /** @param {string} place @returns {ScreenPicture | null} */
-const stored = (place) => JSON.parse(sessionStorage.getItem(place));
+const stored = (place) => JSON.parse(sessionStorage.getItem(place) ?? "null");
 
 export const forgetPictures = () => places().forEach((place) => sessionStorage.removeItem(place));
 
-/** @param {Session} session @param {API.Machine} machine */
+/** @param {OpenSession} session @param {API.Machine} machine */
 export const pictureOf = (session, machine) => stored(placeOf(session, machine));
 
-/** @param {Session} session @param {API.Machine} machine @param {Sight} sight */
+/** @param {OpenSession} session @param {API.Machine} machine @param {Sight} sight */
 export function keepPicture(session, machine, sight) {
   const picture = { ...sight, at: Date.now(), bootedAt: machine.bootedAt };
-  const known = places().map((place) => ({ place, at: stored(place).at }));
+  const known = places().map((place) => ({ place, at: stored(place)?.at ?? 0 }));
   for (const { place } of known.sort((a, b) => b.at - a.at).slice(MOST_PICTURES - 1)) sessionStorage.removeItem(place);
   try {
     sessionStorage.setItem(placeOf(session, machine), JSON.stringify(picture));
@@ -57,7 +57,7 @@ export function keepPicture(session, machine, sight) {
 
 /**
  * Undefined as long as a part of the screen has not arrived: the canvas is transparent there.
- * @param {HTMLCanvasElement} canvas
+ * @param {HTMLCanvasElement | null} canvas
  * @returns {Sight | undefined}
  */
 export function sightOfCanvas(canvas) {
@@ -66,6 +66,7 @@ export function sightOfCanvas(canvas) {
   const height = Math.max(1, Math.min(WIDTH, Math.round((width * canvas.height) / canvas.width)));
   const small = Object.assign(document.createElement("canvas"), { width, height });
   const context = small.getContext("2d", { willReadFrequently: true });
+  if (!context) return undefined;
   context.imageSmoothingQuality = "high";
   context.drawImage(canvas, 0, 0, width, height);
   return context.getImageData(width - 1, height - 1, 1, 1).data[3] ? { image: small.toDataURL("image/jpeg", 0.8) } : undefined;
@@ -79,7 +80,7 @@ export function sightOfCanvas(canvas) {
 export function sightOfText(output) {
   const plain = output.slice(-8000).replace(/\x1b(\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*\x07?|[ -/]*[0-~])/g, "");
   // A carriage return begins the line again.
-  const lines = plain.trimEnd().split("\n").map((line) => line.replace(/\r+$/, "").split("\r").at(-1));
+  const lines = plain.trimEnd().split("\n").map((line) => line.replace(/\r+$/, "").split("\r").at(-1) ?? "");
   return { text: lines.slice(-LINES).map((line) => line.replaceAll("\t", " ").replace(/\p{C}/gu, "").slice(0, COLUMNS)).join("\n") };
 }
 

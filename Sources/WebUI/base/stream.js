@@ -21,10 +21,10 @@ function openOwnStream(receive) {
     if (message.change && document.hidden) feed.pause();
   });
   document.addEventListener("visibilitychange", () => (document.hidden ? feed.pause() : feed.resume()));
-  return ({ command, features, known }) => {
-    if (command === "stop") feed.stop();
-    else if (command === "reconnect") feed.reconnect();
-    else feed.start(features, known);
+  return (message) => {
+    if (message.command === "stop") feed.stop();
+    else if (message.command === "reconnect") feed.reconnect();
+    else if ("features" in message) feed.start(message.features, message.known);
   };
 }
 
@@ -47,7 +47,7 @@ export function openStream(receive, readKnown) {
   let state = "loading";
   /** @type {Session["features"]} */
   let features;
-  /** @type {object} */
+  /** @type {object | undefined} */
   let check;
   let isBroken = false;
   /** True from a move until the worker has connected again. */
@@ -102,7 +102,7 @@ export function openStream(receive, readKnown) {
     if (message.command === "reconnect") {
       hasMoved = true;
       begin(MOVE_TIMEOUT);
-    } else if (message.command !== "stop") {
+    } else if ("features" in message) {
       ({ features } = message);
       state = "loading";
       begin(isBroken ? 0 : TIMEOUT);

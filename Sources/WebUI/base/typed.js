@@ -29,28 +29,28 @@ document.addEventListener("submit", ({ target }) => {
 
 /**
  * A form on a screen may stay after its success. So its sent text counts only while the form shows a refusal.
- * @param {Node} place
+ * @param {Node | null} place
  */
 const typedIn = (place) =>
   [...typed.keys()].filter((field) => {
-    if (!place.contains(field) || !field.value.trim() || field.value === beginnings.get(field)) return false;
-    return field.value !== typed.get(field).sent || field.form?.querySelector("[role=alert]");
+    if (!place?.contains(field) || !field.value.trim() || field.value === beginnings.get(field)) return false;
+    return field.value !== typed.get(field)?.sent || field.form?.querySelector("[role=alert]");
   });
 
-/** @param {Node} place */
+/** @param {Node | null} place */
 export const hasTyped = (place = document) => typedIn(place).length > 0;
 
 /** A draft has the text of the field in which somebody types now. So that field needs no question. */
 export const markAsKept = () => typed.delete(/** @type {TextField} */ (window.event?.target));
 
-/** @type {(discard: () => void) => void} */
+/** @type {((discard: () => void) => void) | undefined} */
 let ask;
 /** @param {typeof ask} show shows the question */
 export const askWith = (show) => (ask = show);
 
 /**
  * Runs `leave` at once if `place` has no typed text. Otherwise it runs only after people have agreed.
- * @param {() => unknown} leave @param {Node} place
+ * @param {() => unknown} leave @param {Node | null} place
  * @returns {void}
  */
 export function unlessTyped(leave, place = document) {

@@ -2,8 +2,8 @@
 
 /**
  * @typedef {object} UploadRecord
- * @property {string} pool
- * @property {string} account
+ * @property {string | undefined} pool
+ * @property {string | undefined} account
  * @property {number} task
  * @property {string} volume
  * @property {API.Volume["kind"]} kind
@@ -23,7 +23,7 @@ export const keyOf = ({ pool, task }) => `${PREFIX}${task} of ${pool}`;
 
 /** @returns {UploadRecord[]} */
 export const readRecords = () =>
-  Object.keys(localStorage).filter((key) => key.startsWith(PREFIX)).map((key) => JSON.parse(localStorage.getItem(key)));
+  Object.entries(localStorage).filter(([key]) => key.startsWith(PREFIX)).map(([, text]) => JSON.parse(text));
 
 /** @param {UploadRecord} record */
 export function saveRecord(record) {

@@ -14,7 +14,7 @@ const PASSING = [408, 409, 429];
 export const uploads = new Map();
 /** @type {Map<number, Upload>} The uploads that this tab takes over when their tab ends. */
 const awaited = new Map();
-/** @type {string} */
+/** @type {string | undefined} */
 let account;
 
 /** @param {BufferSource} bytes */
@@ -220,6 +220,7 @@ export class Upload {
 export async function beginUpload(file, fields, signal) {
   const volume = await request("POST", "/volumes", { body: { ...fields, upload: { bytes: file.size } } });
   const { task, name, kind } = volume;
+  if (task === undefined) throw new Problem({ title: "The upload failed", detail: "The pool no longer waits for the file." });
   const record = { pool: now.pool?.id, account, task, volume: name, kind, fileName: nameOf(file), bytes: file.size, hashed: 0, digest: "" };
   const begun = new Upload(record);
   await begun.claim();
@@ -240,8 +241,9 @@ async function resume(known) {
   if (found.controller.signal.aborted) return;
   awaited.delete(known.task);
   // Another tab may have sent more meanwhile.
-  found.record = readRecords().find((record) => keyOf(record) === keyOf(known));
-  if (!found.record) return found.release();
+  const latest = readRecords().find((record) => keyOf(record) === keyOf(known));
+  if (!latest) return found.release();
+  found.record = latest;
   if (now.tasks.get(known.task)?.endedAt) return found.forget();
   // The request for the file belongs into a tab that people see.
   if (!file && !found.record.isCancelled && document.hidden) return found.release();
@@ -284,7 +286,7 @@ export function runUploads(name) {
       const task = now.tasks.get(record.task);
       // A missing task is older than the list, or newer than the state of this server.
       const isOver = task ? task.endedAt : record.account === name && record.task <= now.index;
-      if (record.pool !== now.pool.id || isOver) forgetRecord(record);
+      if (record.pool !== now.pool?.id || isOver) forgetRecord(record);
     }
     resumeAll();
   });

@@ -35,7 +35,7 @@ export function useTicks(pause) {
 }
 
 /** @typedef {"processors" | "memory" | "diskRead" | "diskWritten" | "networkReceived" | "networkSent"} Measure */
-/** @typedef {{ period: Period, times: number[], missing?: string[], values: (measure: Measure) => number[] }} Load */
+/** @typedef {{ period: Period, times: number[], missing?: string[], values: (measure: Measure) => Array<number | null> }} Load */
 
 /**
  * Reads the load from its first measurement to its last one. If a shorter period has them all, that period gives finer steps.
@@ -45,11 +45,12 @@ export function useTicks(pause) {
 export async function readLoad(query, period, signal) {
   const usage = await get("/usage", { ...query, from: `${period.seconds}s`, step: `${period.step}s` }, signal);
   const measured = usage.times.flatMap((_, at) => (usage.processors[at] === null ? [] : [at]));
-  const [first, end] = measured.length ? [measured[0], measured.at(-1) + 1] : [0, 0];
+  const [first, end] = measured.length ? [measured[0], measured[measured.length - 1] + 1] : [0, 0];
   // The longer periods have only complete hours, so they are empty in the first hour.
-  const age = measured.length ? usage.times.at(-1) - usage.times[first] + period.step : Math.min(period.seconds, DAY.seconds);
+  const latest = usage.times.at(-1);
+  const age = latest && measured.length ? latest - usage.times[first] + period.step : Math.min(period.seconds, DAY.seconds);
   const enough = PERIODS.find(({ seconds }) => seconds >= age);
-  if (enough?.seconds < period.seconds) return readLoad(query, enough, signal);
+  if (enough && enough.seconds < period.seconds) return readLoad(query, enough, signal);
   const times = usage.times.slice(first, end);
   return { period, times, missing: usage.missing, values: (measure) => usage[measure]?.slice(first, end) ?? times.map(() => null) };
 }
@@ -80,7 +81,9 @@ export function useProcessorShares(isMeasured) {
     };
   }, [ticks, isMeasured]);
   /** @param {API.Machine} machine */
-  const shareOf = ({ id, status, requirements }) =>
-    isMeasured && status === "Running" && permilles.has(id) ? Math.min(1, permilles.get(id) / 1000 / requirements.virtualCPUs) : undefined;
+  const shareOf = ({ id, status, requirements }) => {
+    const permille = isMeasured && status === "Running" ? permilles.get(id) : undefined;
+    return permille === undefined ? undefined : Math.min(1, permille / 1000 / requirements.virtualCPUs);
+  };
   return { shareOf, version };
 }

@@ -17,7 +17,7 @@ export const bandwidth = (free, whole) => `${gigabits(free)} of ${gigabits(whole
 
 /**
  * An amount of memory or disk space, given in MiB.
- * @param {number} mebibytes
+ * @param {number | undefined} mebibytes
  */
 export function size(mebibytes) {
   if (mebibytes === undefined) return "–";

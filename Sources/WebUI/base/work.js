@@ -37,7 +37,7 @@ const MIGRATING = ["evacuate", "return", "shut-down-server", "reboot-pool", "bal
 /** @param {API.Task} task @param {API.Task} whole */
 const isPartOf = (task, whole) =>
   task.kind === "migrate" && task.principal.startsWith("master ") && task.id >= whole.id
-  && (!whole.endedAt || task.endedAt <= whole.endedAt);
+  && (!whole.endedAt || (task.endedAt !== undefined && task.endedAt <= whole.endedAt));
 
 /** The failures that nobody has dismissed or repeated with success, the newest first. Repeated failures of the same work count once. */
 export const failedTasks = () =>
@@ -46,7 +46,7 @@ export const failedTasks = () =>
     const newest = new Map();
     for (const task of now.tasks.values()) {
       const work = `${task.kind} ${task.target}`;
-      if ((task.status === "done" || task.status === "failed") && !(newest.get(work)?.id > task.id)) newest.set(work, task);
+      if ((task.status === "done" || task.status === "failed") && task.id >= (newest.get(work)?.id ?? 0)) newest.set(work, task);
     }
     const failed = [...newest.values()].filter((task) => task.status === "failed");
     if (!failed.length) return failed;

@@ -17,6 +17,8 @@ import { RemedyButton, pageOfRemedy } from "./remedy.js";
 /** More alerts would push the rest of the first screen out of the window. */
 const MOST_ON_FIRST_SCREEN = 4;
 const MOST_NAMES = 8;
+/** The id of the alert that a server has made without the pool. It takes no acknowledgement and no mute. */
+const LOCAL_ALERT = 0;
 const MINUTE = 60_000;
 /** The pool needs some seconds to see a cause. */
 const DISTANCES = [MINUTE, 10_000, 1];
@@ -54,10 +56,13 @@ const SUBJECT_PAGES = {
 
 /**
  * The alert of a server without a master changes no index. The age of the state grows then.
+ * A quiet pool has no change that would repeat a failed reading, so the clock counts too.
  * @param {PoolView} view
  */
-export const alertVersion = (view) =>
-  view.master ? `${view.pool?.openAlerts} ${view.pacedIndex(2000)}` : `old ${Math.floor((view.age ?? Date.now()) / 5000)}`;
+export function useAlertVersion({ master, pool, age }) {
+  const ticks = useTicks(MINUTE / 4);
+  return master ? `${ticks} ${pool?.openAlerts} ${pool?.alertsChangedAt}` : `${ticks} old ${Math.floor((age ?? Date.now()) / 5000)}`;
+}
 
 /** @param {{ value?: API.AlertList, problem?: Problem }} reading */
 export function groupAlerts({ value, problem }) {
@@ -83,8 +88,7 @@ export function AlertSource({ children }) {
   const reading = useReading(
     async (signal) => (isConnected ? get("/alerts", { consistency: "stale" }, signal) : Promise.reject()),
     isConnected,
-    // A quiet pool has no change that would repeat a failed reading.
-    `${alertVersion(now)} ${useTicks(MINUTE / 4)}`,
+    useAlertVersion(now),
   );
   // Without a connection the last known alerts stay, but nobody knows whether they are all.
   const alerts = useMemo(() => ({ ...groupAlerts(reading), ...(!isConnected && { summary: undefined }) }), [reading, isConnected]);
@@ -157,7 +161,7 @@ function MuteDialog({ alert, onClose }) {
 }
 
 /** @param {{ alert: API.Alert }} props */
-function Affected({ alert: { machines = [], machineCount = 0, object } }) {
+function Affected({ alert: { machines, machineCount, object } }) {
   const [most, setMost] = useState(MOST_NAMES);
   const shown = machines.slice(0, most);
   const more = `and ${digits(machineCount - shown.length)} more`;
@@ -186,7 +190,7 @@ function AlertActions({ alert, mayHandle }) {
       ${step && html`<${Button} kind="small" onClick=${() => setState({ Step: step[1] })}>${step[0]} …<//>`}
       <${RemedyButton} remedy=${remedy} />
       ${page && page !== pageOfRemedy(remedy, view) && page !== location.pathname && html`<a class="button small" href=${page}>Details</a>`}
-      ${mayHandle && !view.blockedReason && html`
+      ${mayHandle && alert.id !== LOCAL_ALERT && !view.blockedReason && html`
         ${!acknowledged && alert.severity !== "advice" && html`
           <${Button} kind="small plain" onClick=${() => setState({ Dialog: AcknowledgeDialog })}>Acknowledge<//>
         `}

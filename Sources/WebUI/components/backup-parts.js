@@ -64,7 +64,7 @@ export function BackupTasks({ view, target }) {
     <${ProblemBox}
       title=${failed && `${taskWord(failed.kind)} ${failed.target}: failed`}
       problem=${failed && { message: failed.cause, remedy: failed.remedy }}
-      onDismiss=${() => setDismissed(failed.id)}
+      onDismiss=${() => failed && setDismissed(failed.id)}
     />
     ${open.length > 0 && html`
       <${Card} title="Running">
@@ -152,7 +152,7 @@ function AttachDialog({ backup, onBegun, onClose }) {
 function TestDialog({ backup, onBegun, onClose }) {
   const { confirm, noting, box } = useConfirmation();
   const submit = (/** @type {Form} */ form) =>
-    request("POST", `/vms/${part(backup.vm)}/backup-test`, {
+    backup.vm && request("POST", `/vms/${part(backup.vm)}/backup-test`, {
       body: {
         backup: backup.id,
         consoleText: form.get("text") || undefined,
@@ -197,7 +197,7 @@ export function useBackups(view, vm) {
       const page = await get("/backups", { consistency: "stale", ...(vm && { vm }), ...(after && { after }) }, signal);
       all.backups.push(...page.backups);
       all.faults = page.faults;
-      after = page.next;
+      after = page.next ?? "";
       if (!after) return { backups: all.backups.reverse(), faults: all.faults };
     }
   };
@@ -228,10 +228,12 @@ export function BackupList({ view, vm }) {
   const session = useSession();
   const canAct = mayAct(session, "user") && !view.blockedReason;
   const { value, problem } = useBackups(view, vm);
-  const [dialog, setDialog] = useState(/** @type {{ Shown?: Function, backup?: API.Backup, begun?: API.Restore }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ Shown?: Function, backup?: API.Backup, begun?: API.Restore } | null} */ (null));
   const all = value?.backups.filter((backup) => backup.kind !== "pool") ?? [];
+  const isLast = (/** @type {API.Backup} */ { id, uuid, target }) =>
+    !all.some((other) => other.id !== id && other.uuid === uuid && other.target === target);
   const hasTargets = all.some((backup) => backup.target);
-  /** @param {API.Backup} backup @returns {MenuItem[]} */
+  /** @param {API.Backup} backup @returns {MenuItems} */
   const menu = (backup) => [
     ["Restore", "history", () => setDialog({ Shown: RestoreDialog, backup })],
     backup.disks.length > 0 && ["Browse files", "download", () => setDialog({ Shown: FilesDialog, backup }), "", "Download a single file"],
@@ -262,7 +264,7 @@ export function BackupList({ view, vm }) {
       ${dialog?.Shown && html`
         <${dialog.Shown}
           backup=${dialog.backup}
-          isLast=${!all.some((other) => other.id !== dialog.backup.id && other.uuid === dialog.backup.uuid && other.target === dialog.backup.target)}
+          isLast=${dialog.backup && isLast(dialog.backup)}
           view=${view}
           onBegun=${onBegun}
           onClose=${() => setDialog(null)}
@@ -278,7 +280,7 @@ export function BackupList({ view, vm }) {
  * @param {{ begun: API.Restore, view: PoolView, onClose: () => void }} props
  */
 function BegunDialog({ begun, view, onClose }) {
-  const task = view.tasks.get(begun.task);
+  const task = view.task(begun.task);
   return html`
     <${Dialog} title=${`${task ? taskWord(task.kind) : "Restore"} ${begun.vm ?? begun.disk}`} onClose=${onClose}>
       <div class="fields" aria-live="polite">

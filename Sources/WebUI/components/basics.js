@@ -76,9 +76,9 @@ export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
     if (isAnswer) box.current?.scrollIntoView({ block: "center" });
   }, [problem]);
   if (!problem) return null;
-  const cause = problem.message;
-  const isHeading = !title && GENERAL.has(problem.type) && cause.length < 120;
-  const servers = problem.document?.servers?.filter((server) => server.refusal);
+  const cause = problem.message ?? "";
+  const isHeading = !title && GENERAL.has(problem.type ?? "") && cause.length < 120;
+  const servers = problem.document?.servers?.filter((server) => server.refusal) ?? [];
   return html`
     <div class="problem" role="alert" ref=${box}>
       <${Icon} name="error" />
@@ -87,11 +87,11 @@ export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
         ${!isHeading && html`<p>${cause}</p>`}
         ${problem.remedy?.text && html`<p class="remedy">${problem.remedy.text}</p>`}
         <${RemedyButton} remedy=${problem.remedy} />
-        ${servers?.length > 0 && html`
+        ${servers.length > 0 && html`
           <ul>
             ${servers.map((server) => html`
               <li key=${server.server}>
-                <b>${server.server}</b> ${server.refusal.message}
+                <b>${server.server}</b> ${server.refusal?.message}
               </li>
             `)}
           </ul>
@@ -140,18 +140,19 @@ export const Progress = ({ permille, label }) => html`
 export function Tabs({ tabs, label, ...rest }) {
   const shown = readRoute().query.get("tab");
   const ids = Object.keys(tabs);
-  const chosen = ids.includes(shown) ? shown : ids[0];
+  const chosen = shown && ids.includes(shown) ? shown : ids[0];
   const move = (/** @type {KeyboardEvent} */ event) => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step) return;
     const next = ids[(ids.indexOf(chosen) + step + ids.length) % ids.length];
     setQuery({ tab: next === ids[0] ? "" : next, find: "" });
-    document.getElementById(`tab-${next}`).focus();
+    document.getElementById(`tab-${next}`)?.focus();
   };
   // On a phone, the chosen tab can be outside the window.
   useLayoutEffect(() => {
     const tab = document.getElementById(`tab-${chosen}`);
-    const list = tab.parentElement;
+    const list = tab?.parentElement;
+    if (!tab || !list) return;
     list.scrollLeft += tab.getBoundingClientRect().left - list.getBoundingClientRect().left - (list.clientWidth - tab.clientWidth) / 2;
   }, [chosen]);
   const Content = tabs[chosen][1];
@@ -223,8 +224,8 @@ export function leaveAfter(work) {
 export function useReading(read, question, version = 0) {
   /** @type {State<{ value?: Value, problem?: Problem }>} */
   const [state, setState] = useState({});
-  /** @type {{ lastRead: number, read?: typeof read, wanted?: unknown, controller?: AbortController, timer?: number }} */
-  const own = useRef({ lastRead: 0 }).current;
+  /** @type {{ lastRead: number, read: typeof read, wanted?: unknown, controller?: AbortController, timer?: number }} */
+  const own = useRef({ lastRead: 0, read }).current;
   own.read = read;
   own.wanted = version;
   const run = async () => {

@@ -91,7 +91,7 @@ export function attempt(action, names, run, options = {}) {
  * @param {{ screen: string }} props
  */
 export function Question({ screen }) {
-  const [question, setQuestion] = useState(/** @type {Asking} */ (null));
+  const [question, setQuestion] = useState(/** @type {Asking | null} */ (null));
   show = setQuestion;
   useLayoutEffect(() => setQuestion(null), [screen]);
   if (!question) return null;

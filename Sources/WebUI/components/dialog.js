@@ -4,8 +4,8 @@ import { exactSize, readSize, size } from "../base/words.js";
 import { Button, IconButton, ProblemBox } from "./basics.js";
 import { Icon } from "./icon.js";
 
-/** @param {Element} place @param {string} selector */
-export const focusIn = (place, selector) => /** @type {HTMLElement} */ (place.querySelector(selector))?.focus();
+/** @param {Element | null | undefined} place @param {string} selector */
+export const focusIn = (place, selector) => /** @type {HTMLElement | null | undefined} */ (place?.querySelector(selector))?.focus();
 
 /**
  * A window above the page. The browser keeps the focus in it, and Escape closes it. It asks before it discards typed text.
@@ -18,10 +18,10 @@ export function Dialog({ title, onClose, children, kind = "" }) {
   useLayoutEffect(() => {
     const before = /** @type {HTMLElement} */ (document.activeElement);
     // Meanwhile, a row of a list may have become the row of another machine.
-    /** @type {HTMLElement} */
+    /** @type {HTMLElement | null} */
     const row = before?.closest?.("[data-id]");
     const id = row?.dataset.id;
-    dialog.current.showModal();
+    dialog.current?.showModal();
     focusIn(dialog.current, "[data-focus]");
     return () => row?.dataset.id === id && before?.focus?.({ preventScroll: true });
   }, []);
@@ -34,6 +34,7 @@ export function Dialog({ title, onClose, children, kind = "" }) {
     if (!event.repeat) leave();
   };
   const closeOutside = (/** @type {MouseEvent} */ event) => {
+    if (!dialog.current) return;
     // A press on the scroll bar has the dialog itself as its target.
     const { left, right, top, bottom } = dialog.current.getBoundingClientRect();
     const isInside = event.clientX >= left && event.clientX <= right && event.clientY >= top && event.clientY <= bottom;
@@ -69,7 +70,7 @@ export function Dialog({ title, onClose, children, kind = "" }) {
 
 /** The place of the question of `unlessTyped`. */
 export function DiscardQuestion() {
-  const [question, setQuestion] = useState(/** @type {{ discard: () => void }} */ (null));
+  const [question, setQuestion] = useState(/** @type {{ discard: () => void } | null} */ (null));
   useLayoutEffect(() => {
     askWith((discard) => setQuestion({ discard }));
     return () => askWith(undefined);
@@ -223,10 +224,10 @@ export function SizeField({ name, value, unit, least = 1, help, onAmount, ...res
   const amount = readSize(text, unit);
   useFollowing(value, () => amount, () => setText(value ? exactSize(value) : ""));
   useLayoutEffect(() => {
-    const isWrong = text.trim() && !(amount >= least);
-    /** @type {HTMLInputElement} */
-    const input = field.current.querySelector("input:not([type=hidden])");
-    input.setCustomValidity(isWrong ? `Type an amount such as 4 GB, at least ${size(least)}.` : "");
+    const isWrong = text.trim() && !(amount !== undefined && amount >= least);
+    /** @type {HTMLInputElement | null | undefined} */
+    const input = field.current?.querySelector("input:not([type=hidden])");
+    input?.setCustomValidity(isWrong ? `Type an amount such as 4 GB, at least ${size(least)}.` : "");
   }, [text]);
   // Someone who types 32 for 32 GB sees at once what it means.
   const meaning = amount && text.trim() !== exactSize(amount) ? `This is ${size(amount)}.` : undefined;
@@ -259,7 +260,7 @@ export const Check = ({ label, help, value, ...rest }) => html`
 
 /**
  * A button that opens a list of further actions. A list that was hidden, for example during an election, comes back open.
- * @param {{ label: string, icon?: string, items: MenuItem[], isHidden?: boolean, children?: Drawing }} props
+ * @param {{ label: string, icon?: string, items: MenuItems, isHidden?: boolean, children?: Drawing }} props
  */
 export function Menu({ label, icon = "more", items, isHidden, children }) {
   const [isOpen, setIsOpen] = useState(false);
@@ -268,23 +269,24 @@ export function Menu({ label, icon = "more", items, isHidden, children }) {
   useEffect(() => {
     if (!isOpen || isHidden) return undefined;
     focusIn(menu.current, "[role=menuitem]");
-    menu.current.querySelector("[role=menu]")?.scrollIntoView({ block: "nearest" });
+    menu.current?.querySelector("[role=menu]")?.scrollIntoView({ block: "nearest" });
     const close = (/** @type {On<MouseEvent>} */ event) => !menu.current?.contains(event.target) && setIsOpen(false);
     document.addEventListener("mousedown", close);
     return () => document.removeEventListener("mousedown", close);
   }, [isOpen, isHidden]);
   const move = (/** @type {KeyboardEvent} */ event) => {
-    const entries = [...menu.current.querySelectorAll("[role=menuitem]")];
+    const entries = [...(menu.current?.querySelectorAll("[role=menuitem]") ?? [])];
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (event.key === "Escape" && isOpen) {
       event.preventDefault();
       setIsOpen(false);
-      menu.current.querySelector("button").focus();
+      menu.current?.querySelector("button")?.focus();
       event.stopPropagation();
     }
     if (!step || !isOpen) return;
     event.preventDefault();
-    /** @type {HTMLElement} */ (entries[(entries.indexOf(document.activeElement) + step + entries.length) % entries.length]).focus();
+    const at = entries.findIndex((entry) => entry === document.activeElement);
+    /** @type {HTMLElement} */ (entries[(at + step + entries.length) % entries.length]).focus();
   };
   const shown = items.filter(Boolean);
   if (isHidden || !shown.length) return null;

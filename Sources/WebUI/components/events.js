@@ -38,7 +38,7 @@ const COLUMNS = [
 export function EventList({ query = {}, version, limit = 200 }) {
   const view = useContext(PoolContext);
   // The pool leaves out the events at the time `to`. Later entries can have the same time as the shown one.
-  const wanted = view.isPast ? { ...query, to: new Date(Date.parse(view.time) + 1).toISOString() } : query;
+  const wanted = view.isPast && view.time ? { ...query, to: new Date(Date.parse(view.time) + 1).toISOString() } : query;
   const { value, problem } = useReading(
     (signal) => get("/events", { consistency: "stale", last: limit, ...wanted }, signal),
     JSON.stringify(wanted),

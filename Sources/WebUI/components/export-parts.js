@@ -62,7 +62,7 @@ export function ExportDialog({ machine, detail, view, onClose }) {
 export function Exports({ view, machine }) {
   const mayUse = mayAct(useSession(), "user") && !view.isPast;
   const all = view.once("exports", () => view.list("volumes").filter((volume) => volume.export?.format));
-  const files = all.filter((file) => !machine || file.export.vm === machine.name);
+  const files = all.filter((file) => !machine || file.export?.vm === machine.name);
   // The files of a failed export are gone, so only its task has the cause.
   const last = machine && [...view.tasks.values()].filter((task) => task.kind === "export" && task.target === machine.name).sort((a, b) => b.id - a.id)[0];
   const failure = last?.status === "failed" ? { message: last.cause, remedy: last.remedy } : undefined;

@@ -10,7 +10,7 @@ export function useConfirmation() {
   const [state, setState] = useState({ codes: /** @type {string[]} */ ([]), isGiven: false });
   const offer = (/** @type {Array<string | undefined>} */ found) =>
     setState((former) => {
-      const added = found.filter((code) => code && !former.codes.includes(code));
+      const added = found.filter(Boolean).filter((code) => !former.codes.includes(code));
       return added.length ? { codes: [...new Set([...former.codes, ...added])], isGiven: false } : former;
     });
   const noting = (/** @type {import("../base/api.js").Problem} */ problem) => {

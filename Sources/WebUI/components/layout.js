@@ -26,7 +26,7 @@ export const SCREENS = [
 ];
 /** The bottom bar of a phone has these screens. "More" shows all. */
 const IN_BOTTOM_BAR = ["", "vms", "alerts", "tasks"];
-/** @param {Session} session */
+/** @param {OpenSession} session */
 export const screensFor = (session) =>
   SCREENS.filter(([path]) => !["storage", "backups"].includes(path) || session.features.includes("storage"));
 

@@ -49,16 +49,16 @@ function ceiling({ isShare }, most) {
  * @param {Query<"GET", "/usage">} query @param {string} standard the period if the address names none
  */
 function useLoad(query, standard) {
-  const named = (/** @type {string} */ wanted) => PERIODS.find(({ id }) => id === wanted);
-  const chosen = named(readRoute().query.get("period")) ?? named(standard);
+  const named = (/** @type {string | null} */ wanted) => PERIODS.find(({ id }) => id === wanted);
+  const chosen = named(readRoute().query.get("period")) ?? named(standard) ?? PERIODS[0];
   const question = `${chosen.id} ${query.vm} ${query.server}`;
   // A year with only minutes in it is refreshed like an hour, and without the expensive request for the year.
   /** @type {Ref<{ question: string, period: Period, at: number }>} */
   const found = useRef();
   const read = async (/** @type {AbortSignal} */ signal) => {
-    const isKnown = found.current?.question === question && Date.now() - found.current.at < SLOW_REFRESH;
-    const load = await readLoad(query, isKnown ? found.current.period : chosen, signal);
-    found.current = { question, period: load.times.length ? load.period : chosen, at: isKnown ? found.current.at : Date.now() };
+    const known = found.current?.question === question && Date.now() - found.current.at < SLOW_REFRESH ? found.current : undefined;
+    const load = await readLoad(query, known?.period ?? chosen, signal);
+    found.current = { question, period: load.times.length ? load.period : chosen, at: known?.at ?? Date.now() };
     return load;
   };
   const isQuick = useRef(true);
@@ -91,15 +91,16 @@ function noteOf({ load, problem, chosen }) {
 
 /**
  * The path of a line in a field of 100 by 100. A step without a measurement leaves a gap.
- * @param {number[]} values @param {number} top
+ * @param {Array<number | null>} values @param {number} top
  * @returns {string}
  */
 function linePath(values, top) {
   if (values.length === 1) return linePath([values[0], values[0]], top);
-  const point = (/** @type {number} */ at) =>
-    `${((100 * at) / (values.length - 1)).toFixed(1)} ${(100 - (100 * values[at]) / top).toFixed(1)}`;
-  const begin = (/** @type {number} */ at) => (typeof values[at - 1] === "number" ? "" : `M${point(at)}`);
-  return values.map((value, at) => (value === null ? "" : `${begin(at)}L${point(at)}`)).join("");
+  return values.map((value, at) => {
+    if (value === null) return "";
+    const point = `${((100 * at) / (values.length - 1)).toFixed(1)} ${(100 - (100 * value) / top).toFixed(1)}`;
+    return typeof values[at - 1] === "number" ? `L${point}` : `M${point}L${point}`;
+  }).join("");
 }
 
 /**
@@ -126,12 +127,12 @@ function Chart({ subject, load, machine }) {
   const [pointed, setPointed] = useState(/** @type {number | undefined} */ (undefined));
   const { lines, top, labels } = useMemo(() => {
     const measured = subject.lines.map(([measure, label]) => ({ label, values: load.values(measure) }));
-    const most = ceiling(subject, Math.max(0, ...measured.flatMap(({ values }) => values)));
+    const most = ceiling(subject, Math.max(0, ...measured.flatMap(({ values }) => values.filter(Boolean))));
     return { lines: measured.map((line) => ({ ...line, path: linePath(line.values, most) })), top: most, labels: timeLabels(load.times) };
   }, [load]);
   const at = Math.round((pointed ?? 1) * (load.times.length - 1));
   const hasFigures = pointed !== undefined || !machine || machine.server;
-  const write = (/** @type {number} */ value) =>
+  const write = (/** @type {number | null} */ value) =>
     machine && subject === SUBJECTS.memory && value ? size(Math.round(value * machine.requirements.memoryMiB)) : wordOf(subject, value);
   const point = (/** @type {On<PointerEvent>} */ { target, clientX }) => {
     const { left, width } = target.getBoundingClientRect();

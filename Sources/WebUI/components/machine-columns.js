@@ -9,7 +9,7 @@ import { Icon } from "./icon.js";
 import { MachineStatus, QuickAction } from "./machine-parts.js";
 
 const KEY = "ovm.columns";
-/** @typedef {Column<API.Machine>} MachineColumn */
+/** @typedef {Column<API.Machine> & { id: string }} MachineColumn */
 
 /** @param {string} [text] */
 const words = (text) => (text ? html`<span title=${text}>${text}</span>` : undefined);
@@ -65,7 +65,7 @@ export const machineColumns = ({ shareOf, isPast }) => [
 ];
 
 /**
- * @param {string} [blockedReason]
+ * @param {string | null} blockedReason
  * @returns {MachineColumn}
  */
 export const actionColumn = (blockedReason) => ({
@@ -99,7 +99,7 @@ const STANDARD = ["status", "address", "server", "cpu", "memory", "tags"];
 export function useChosenColumns() {
   const read = () => localStorage.getItem(KEY)?.split(" ") ?? STANDARD;
   const [ids, setIds] = useState(read);
-  const choose = (/** @type {string[]} */ next) => {
+  const choose = (/** @type {string[] | undefined} */ next) => {
     if (next) localStorage.setItem(KEY, next.join(" "));
     else localStorage.removeItem(KEY);
     setIds(read());

@@ -17,7 +17,7 @@ import { GroupField, RepositoryField, ownerWish } from "./owner-fields.js";
  */
 export function CloneDialog({ machine, snapshot, children, onClose }) {
   const { role, groups } = useSession().account;
-  const group = role !== "user" || groups.includes(machine.group) ? machine.group : undefined;
+  const group = role !== "user" || (machine.group && groups.includes(machine.group)) ? machine.group : undefined;
   const [guest, setGuest] = useState(/** @type {import("./guest-fields.js").Guest} */ ({ group }));
   const change = (/** @type {typeof guest} */ some) => setGuest({ ...guest, ...some });
   const clone = async (/** @type {Form} */ form) => {

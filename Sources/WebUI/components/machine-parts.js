@@ -94,7 +94,7 @@ export const forceQuery = (form) => (form.has("force") ? { force: /** @type {con
  * @param {{ machine: API.Machine, onClose: () => void }} props
  */
 export function MigrateDialog({ machine, onClose }) {
-  const [repository, setRepository] = useState(/** @type {string} */ (undefined));
+  const [repository, setRepository] = useState(/** @type {string | undefined} */ (undefined));
   const { value, problem } = useReading(
     (signal) => get(`/vms/${part(machine.name)}/migration`, repository ? { repository } : undefined, signal),
     `${machine.server} ${repository}`,
@@ -106,7 +106,7 @@ export function MigrateDialog({ machine, onClose }) {
   const repositories = usePool().list("repositories");
   const offered = repositories.filter(({ servers }) => servers.some((server) => server !== machine.server));
   const go = (/** @type {string} */ server) => {
-    if (![...fields.current.querySelectorAll("input")].every((input) => input.reportValidity())) return;
+    if (![...(fields.current?.querySelectorAll("input") ?? [])].every((input) => input.reportValidity())) return;
     withReason(reason, () => act(machine, "migrate", { server, repository, bandwidthMiB: Number(limit) || undefined }));
     onClose();
   };
@@ -124,7 +124,7 @@ export function MigrateDialog({ machine, onClose }) {
               options=${[["", "A local repository of the server"], ...offered.map((one) => one.name)]}
               value=${repository}
               onChange=${(event) => setRepository(event.currentTarget.value || undefined)}
-              help=${value.repository && `These disks are copied to ${value.repository} first: ${value.disks.join(", ")}.`}
+              help=${value.repository && `These disks are copied to ${value.repository} first: ${value.disks?.join(", ")}.`}
             />
           `}
           <${PlacementPicture} explanation=${value} onChoose=${value.blockedReason ? undefined : go} chooseWord="Migrate here" />
@@ -137,7 +137,7 @@ export function MigrateDialog({ machine, onClose }) {
       <footer>
         <${Button} onClick=${onClose}>Cancel<//>
         ${value?.chosen && !value.blockedReason && html`
-          <${Button} kind="primary" onClick=${() => go(value.chosen)}>
+          <${Button} kind="primary" onClick=${() => value.chosen && go(value.chosen)}>
             Migrate to ${value.chosen}
           <//>
         `}

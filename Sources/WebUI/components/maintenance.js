@@ -31,7 +31,7 @@ const Staying = ({ machines }) => html`
 export function MaintenanceDialog({ server, view, onClose }) {
   const { name } = server;
   const { value: plan, problem } = useReading((signal) => get(`/servers/${part(name)}/evacuation`, undefined, signal), name, view.index);
-  const [failure, setFailure] = useState(/** @type {Problem} */ (null));
+  const [failure, setFailure] = useState(/** @type {Problem | null} */ (null));
   const [leaving, staying] = [plan?.leaving ?? [], plan?.staying ?? []];
   const arrival = arrivalNote(server, view);
   const [reason, setReason] = useState("");
@@ -137,7 +137,8 @@ export function MaintenanceTasks({ view, name, mayChange }) {
   const shown = [
     tasks.find((task) => task.kind === "reboot-pool"),
     tasks.find((task) => SERVER_TASKS.has(task.kind) && task.target === name),
-  ].filter((task) => task?.status === "running" || (task?.status === "failed" && Date.now() - Date.parse(task.endedAt) < 3_600_000));
+  ].filter(Boolean).filter(({ status, endedAt }) =>
+    status === "running" || (status === "failed" && endedAt && Date.now() - Date.parse(endedAt) < 3_600_000));
   const cancel = (/** @type {API.Task} */ task) =>
     attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], () => request("DELETE", `/tasks/${part(task.id)}`));
   return shown.map((task) =>

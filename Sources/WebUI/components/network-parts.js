@@ -26,11 +26,11 @@ export function useAccountKeys(round) {
 
 /**
  * The networks in which the account can give an interface to a machine of this group. The pool checks that again.
- * @param {API.Network[] | undefined} networks @param {Session} session @param {string} [group]
+ * @param {API.Network[] | undefined} networks @param {OpenSession} session @param {string} [group]
  */
 export const usable = (networks, session, group) =>
   (networks ?? []).filter(({ isDefined, everyone, groups }) =>
-    mayAct(session, "administrator") || (mayAct(session, "manager") ? isDefined : everyone || groups.includes(group)));
+    mayAct(session, "administrator") || (mayAct(session, "manager") ? isDefined : everyone || (group && groups.includes(group))));
 
 /** @param {API.Network} network */
 export const kindOf = ({ kind, vlan, uplink, bridge }) =>
@@ -76,7 +76,7 @@ export function AddressFields({ network, bind }) {
  * @param {{ notes?: string[], onDismiss?: () => void }} props
  */
 export const Notes = ({ notes, onDismiss }) =>
-  notes?.length > 0 && html`
+  notes && notes.length > 0 && html`
     <div class="advice notes" role="status">
       <${Icon} name="error" />
       <div>${notes.map((note) => html`<p key=${note}>${note}</p>`)}</div>

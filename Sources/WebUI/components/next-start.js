@@ -10,15 +10,15 @@ import { Icon } from "./icon.js";
 import { attemptOn } from "./machine-parts.js";
 import { bootWords } from "./setting-fields.js";
 
-/** @param {Omit<API.Machine["nextStart"], "configuration">} values */
+/** @param {Omit<API.NextStart, "configuration">} values */
 const facts = (values) => [
   ["Memory", size(values.memoryMiB)],
   ["Virtual CPUs", values.virtualCPUs],
   ["Maximum memory", size(values.maximumMemoryMiB)],
   ["Maximum CPUs", values.maximumVirtualCPUs],
   ["Boot order", bootWords(values.bootOrder) || "not specified"],
-  ["Firmware", FIRMWARES[values.firmware]],
-  ["Operating system", SYSTEMS[values.os] ?? "not specified"],
+  ["Firmware", values.firmware && FIRMWARES[values.firmware]],
+  ["Operating system", values.os ? SYSTEMS[values.os] : "not specified"],
   ["Display", values.asksForDisplay ? "on" : "off"],
   ["Disks", values.disks.map(({ device, path }) => `${device} (${path?.split("/").pop() ?? "empty"})`).join(", ") || "none"],
   ["Networks", values.networks.join(", ") || "none"],
@@ -44,7 +44,7 @@ export function NextStartNotice({ machine, detail, canAct }) {
   if (!machine.hasNextStart) return null;
   const networks = detail?.requirements.interfaces.map(({ bridge }) => bridge) ?? [];
   const present = detail?.nextStart && facts({ asksForDisplay: false, disks: [], networks, ...detail, ...detail.requirements });
-  const lines = present && facts(detail.nextStart)
+  const lines = present && detail.nextStart && facts(detail.nextStart)
     .map(([word, value], index) => value !== present[index][1] && `${word}: ${present[index][1]} → ${value}`)
     .filter(Boolean);
   const obstacle = detail?.nextStart?.obstacle;

@@ -9,7 +9,7 @@ import { Field } from "./dialog.js";
 
 /**
  * The group that the pool takes if a request names none.
- * @param {Session} session
+ * @param {OpenSession} session
  */
 export const usualGroup = ({ account }) => (account.groups.length === 1 ? account.groups[0] : undefined);
 

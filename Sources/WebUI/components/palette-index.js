@@ -36,7 +36,12 @@ import { machineStatus, moment, serverStatus, storageStatus } from "../base/word
  * @property {Command<Item>[]} [commands]
  */
 
-/** Lets the type check know the items of each source. @template Item @param {Source<Item>} kind @returns {Source<any>} */
+/**
+ * Lets the type check know the items of each source.
+ * @template Item
+ * @param {Source<Item>} kind
+ * @returns {Source<any>}
+ */
 const source = (kind) => kind;
 const STALE = /** @type {const} */ ({ consistency: "stale" });
 /** @param {string} list */

@@ -50,7 +50,7 @@ function search(documents, words) {
  * @param {MachineAction} verb @param {string} text @param {string[]} words @param {PoolView} view
  */
 function commands(verb, text, words, view) {
-  const { word, alias, icon } = ACTIONS[verb];
+  const { word, alias, icon = "machines" } = ACTIONS[verb];
   const length = words.slice(0, 2).join(" ") === word.toLowerCase() ? 2 : 1;
   const name = text.trim().split(/\s+/).slice(length).join(" ");
   const found = search(view.list("machines"), words.slice(length));
@@ -60,7 +60,7 @@ function commands(verb, text, words, view) {
     return [{ id: `open ${exact.id}`, title: exact.name, icon: "machines", note: `${word} is not possible now`, run: () => open(exact) }];
   const isGuess = !exact || ![word.toLowerCase(), alias].includes(words[0]);
   return (exact ? [exact] : found.filter((machine) => allows(machine, verb)).slice(0, MOST)).map((machine) => {
-    const run = (/** @type {ActionBody} */ body) => {
+    const run = (/** @type {ActionBody | undefined} */ body) => {
       act(machine, verb, body);
       open(machine);
     };
@@ -81,7 +81,8 @@ function commands(verb, text, words, view) {
  */
 function withAddress(word, view) {
   const find = addressFinder(word);
-  const found = find ? view.list("machines").filter(find) : [];
+  if (!find) return [];
+  const found = view.list("machines").filter(find);
   return [...found.filter((machine) => find(machine) === word), ...found.filter((machine) => find(machine) !== word)]
     .slice(0, MOST)
     .map((machine) => ({
@@ -102,16 +103,16 @@ function beside(words, ...texts) {
   return words.filter((word) => !known.some((one) => one.startsWith(word)));
 }
 
-/** @param {Session} session @param {string} screen */
+/** @param {OpenSession} session @param {string} screen */
 const hasScreen = (session, screen) => screensFor(session).some(([path]) => path === screen);
-/** @param {Session} session */
+/** @param {OpenSession} session */
 const sourcesFor = (session) => SOURCES.filter(({ screen, reader = "viewer" }) => hasScreen(session, screen) && mayAct(session, reader));
-/** @param {API.Account["role"]} role @param {PoolView} view @param {Session} session */
+/** @param {API.Account["role"]} role @param {PoolView} view @param {OpenSession} session */
 const mayNow = (role, view, session) => mayAct(session, role) && (role === "viewer" || !view.blockedReason);
 
 /**
  * Reads the objects that the stream lacks, once, when somebody types. A list that fails stays out; its screen shows the cause.
- * @param {string} text @param {PoolView} view @param {Session} session
+ * @param {string} text @param {PoolView} view @param {OpenSession} session
  */
 function useObjects(text, view, session) {
   const [lists, setLists] = useState(new Map());
@@ -164,7 +165,7 @@ function objectCommands({ noun, also, icon, page, menuOf, writer = "administrato
   });
 }
 
-/** @param {string[]} words @param {PoolView} view @param {Session} session @returns {Entry[]} */
+/** @param {string[]} words @param {PoolView} view @param {OpenSession} session @returns {Entry[]} */
 const poolCommands = (words, view, session) =>
   COMMANDS.flatMap((command) => {
     const { button, title = button ?? "", also, page, role = "viewer", when = () => true } = command;
@@ -174,7 +175,7 @@ const poolCommands = (words, view, session) =>
   });
 
 /**
- * @param {string} text @param {PoolView} view @param {Session} session @param {ReturnType<typeof useObjects>["itemsOf"]} itemsOf
+ * @param {string} text @param {PoolView} view @param {OpenSession} session @param {ReturnType<typeof useObjects>["itemsOf"]} itemsOf
  * @param {() => void} onLogOut
  * @returns {Entry[]}
  */

@@ -177,6 +177,7 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
     <ol class="placement">
       ${explanation.servers.map((entry) => {
         const isChosen = entry.server === explanation.chosen;
+        const freePercent = (entry.score ?? 0) / 10000;
         const scarcest = entry.shares && Object.entries(entry.shares).sort((a, b) => a[1] - b[1])[0];
         return html`
           <li key=${entry.server} class=${isChosen ? "chosen" : entry.refusal ? "refused" : ""}>
@@ -188,11 +189,11 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
               <p>${entry.refusal.message}</p>
             ` : html`
               <div class="share">
-                <div style=${{ width: `${100 - entry.score / 10000}%` }}></div>
+                <div style=${{ width: `${100 - freePercent}%` }}></div>
               </div>
               <p>
                 ${isChosen && html`<span class="badge">${bestWord}</span>`}
-                ${Math.floor(entry.score / 10000)} % of its ${RESOURCES[scarcest?.[0]] ?? "resources"} stays free
+                ${Math.floor(freePercent)} % of its ${(scarcest && RESOURCES[scarcest[0]]) ?? "resources"} stays free
                 ${entry.brokenRules?.map((rule) => html`
                   <br />
                   ${rule.message}

@@ -31,7 +31,7 @@ export function protectionNote({ protection }, detail) {
 export function leaseNote(lease) {
   if (!lease) return undefined;
   if (lease.fenced) return "Ended";
-  const state = [count(lease.protectedMachines, "protected machine"), RENEWALS[lease.renewal]].filter(Boolean).join(", ");
+  const state = [count(lease.protectedMachines, "protected machine"), lease.renewal && RENEWALS[lease.renewal]].filter(Boolean).join(", ");
   return withRemedy(lease.reason, lease.remedy) || state;
 }
 
@@ -69,27 +69,27 @@ function AvailabilityDialog({ settings, onClose }) {
   const submit = (/** @type {Form} */ form) => {
     const slots = form.get("slots").trim();
     // The pool would choose its place again for `auto`, so an unchanged value is not sent.
-    const changedSlots = slots === present.slots ? undefined : slots;
+    const changedSlots = slots === present?.slots ? undefined : slots;
     const highAvailability = { isOn: form.has("on"), leaseSeconds: Number(form.get("lease")), slots: changedSlots };
     return request("PATCH", "/pool/settings", { body: { highAvailability }, match: `"${settings.changedAt}"` });
   };
   return html`
     <${FormDialog} title="High availability" action="Save" onClose=${onClose} onSubmit=${submit}>
-      <${Check} name="on" label="Start the machines of a failed server elsewhere" checked=${present.isOn} />
+      <${Check} name="on" label="Start the machines of a failed server elsewhere" checked=${present?.isOn} />
       <${Field}
         label="Lease time in seconds"
         name="lease"
         type="number"
         min="3"
         max="60"
-        value=${present.leaseSeconds}
+        value=${present?.leaseSeconds}
         help="10 is normal. 3 is for redundant networks, and 45 for one network with spanning tree."
         data-focus
       />
       <${Field}
         label="Place of the slots"
         name="slots"
-        value=${present.slots}
+        value=${present?.slots}
         help="auto, a shared repository, or an empty disk of the SAN. With none, a network failure freezes all protected machines."
       />
     <//>

@@ -1,10 +1,10 @@
 // The advice of the pool. A remedy names an action and its target, and the page offers a button for the actions that it knows.
-import { html } from "../base/preact.js";
+import { html, useContext } from "../base/preact.js";
 import { act, allows, dismiss, setLock } from "../base/actions.js";
 import { part, request } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
-import { mayAct, useSession } from "../base/session.js";
+import { SessionContext, mayAct } from "../base/session.js";
 import { attempt } from "./confirmation.js";
 
 /** @type {Map<string, MachineAction>} */
@@ -61,7 +61,7 @@ const LIST_PAGES = [
  * @param {API.Remedy} remedy @param {PoolView} view
  * @returns {{ action: Action, run: (body?: ActionBody) => Promise<unknown> } | undefined}
  */
-function changeOf({ action: name, target }, view) {
+function changeOf({ action: name = "", target }, view) {
   if (name === "task-cancel") {
     const task = view.tasks.get(Number(target));
     return task && !task.endedAt ? { action: "cancel-task", run: () => request("DELETE", `/tasks/${part(task.id)}`) } : undefined;
@@ -80,10 +80,11 @@ function changeOf({ action: name, target }, view) {
 }
 
 /** @param {API.Remedy} remedy @param {PoolView} view */
-function linkOf({ action, target }, view) {
+function linkOf({ action = "", target }, view) {
   const own = OBJECT_PAGES.find(({ actions }) => actions.includes(action));
   if (!own) return LIST_PAGES.find(({ actions }) => actions.includes(action));
-  return view.named(own.kind, target) && { word: `${own.word} ${target}`, page: own.page(part(target)) };
+  const object = view.named(own.kind, target);
+  return object && { word: `${own.word} ${object.name}`, page: own.page(part(object.name)) };
 }
 
 /**
@@ -98,14 +99,16 @@ export const pageOfRemedy = (remedy, view) => remedy?.action && linkOf(remedy, v
  */
 export function RemedyButton({ remedy }) {
   const view = usePool();
-  const session = useSession();
+  // The login shows problems too.
+  const session = useContext(SessionContext);
   if (!remedy?.action) return null;
   const change = changeOf(remedy, view);
-  if (change && mayAct(session, "user") && !view.blockedReason) {
+  const { target } = remedy;
+  if (change && target && session && mayAct(session, "user") && !view.blockedReason) {
     const way = remedy.action === "vm-force-stop" ? "force" : undefined;
-    const begin = () => attempt(change.action, [remedy.target], change.run, { isGuess: true, way });
+    const begin = () => attempt(change.action, [target], change.run, { isGuess: true, way });
     return html`
-      <button type="button" class="button small advised" onClick=${begin}>${ACTIONS[change.action].word} ${remedy.target}</button>
+      <button type="button" class="button small advised" onClick=${begin}>${ACTIONS[change.action].word} ${target}</button>
     `;
   }
   const link = linkOf(remedy, view);

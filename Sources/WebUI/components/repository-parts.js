@@ -21,7 +21,7 @@ import { PAGE_ROWS, Table } from "./table.js";
  */
 function useLoaded(repository, load, question) {
   const [found, setFound] = /** @type {State<Found>} */ (useState(null));
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   // A browser cannot follow the answer that names another server.
   const remedy = `Open this page on a server that sees the repository: ${repository.servers.join(", ")}.`;
   const fail = (/** @type {Problem} */ error) => setProblem(error.status ? error : new Problem({ title: error.title, detail: remedy }));
@@ -236,10 +236,10 @@ const OvercommitDialog = ({ repository, onClose }) => html`
 
 /** @param {{ repository: API.Repository, isHidden: boolean }} props */
 export function RepositoryMenu({ repository, isHidden }) {
-  const [shown, setShown] = useState(/** @type {[Function]} */ (null));
+  const [shown, setShown] = useState(/** @type {[Function] | null} */ (null));
   const session = useSession();
   const remove = () => request("DELETE", `/repositories/${part(repository.name)}`);
-  /** @type {MenuItem[]} */
+  /** @type {MenuItems} */
   const items = [
     ["Deleted disks", "trash", () => setShown([BinDialog])],
     ["Check files", "done", () => setShown([CheckDialog])],

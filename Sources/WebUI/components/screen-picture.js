@@ -18,7 +18,7 @@ export function ScreenPicture({ machine, detail, view }) {
   const session = useSession();
   useTicks(5000);
   const [isLooking, setIsLooking] = useState(false);
-  const [kept, setKept] = useState(/** @type {import("../base/screen-pictures.js").ScreenPicture} */ (null));
+  const [kept, setKept] = useState(/** @type {import("../base/screen-pictures.js").ScreenPicture | null} */ (null));
   // A console that closes leaves its picture only after this component has been drawn.
   useLayoutEffect(() => setKept(pictureOf(session, machine)), []);
   const runs = hasConsole(machine);
@@ -34,7 +34,7 @@ export function ScreenPicture({ machine, detail, view }) {
   const isDue = mayLook && !picture && machine.status === "Running" && !document.hidden;
   useEffect(() => {
     if (!isDue) return undefined;
-    const timer = setTimeout(look, Date.now() - Date.parse(machine.bootedAt) < BOOT ? BOOT : STAY);
+    const timer = setTimeout(look, machine.bootedAt && Date.now() - Date.parse(machine.bootedAt) < BOOT ? BOOT : STAY);
     return () => clearTimeout(timer);
   }, [isDue]);
   if (!runs) {
@@ -42,7 +42,7 @@ export function ScreenPicture({ machine, detail, view }) {
     return html`<div class="screen-picture"><div class="glass dark" title=${word}><${Icon} name=${symbol} size=${32} /></div></div>`;
   }
   const kind = isDisplay ? "display" : "console";
-  const age = Date.now() - picture?.at;
+  const age = picture ? Date.now() - picture.at : 0;
   const caption = isLooking || isDue ? "Looking …" : !picture ? "No picture yet" : age < 10000 ? "Just now" : `${duration(age)} ago`;
   return html`
     <div class="screen-picture">

@@ -9,9 +9,9 @@ export const makeSecret = () =>
 
 /**
  * Apps show a code with a space in its middle.
- * @param {FormDataEntryValue} typed
+ * @param {FormDataEntryValue | null} typed
  */
-export const readCode = (typed) => String(typed).replace(/\s/g, "");
+export const readCode = (typed) => String(typed ?? "").replace(/\s/g, "");
 
 /**
  * `isNew`: the code proves a new secret, so a recovery code does not count.
@@ -48,7 +48,7 @@ async function drawQRCode(text) {
 
 /** @param {{ account: string, secret: string }} props */
 export function NewSecret({ account, secret }) {
-  const [picture, setPicture] = useState(/** @type {{ path: string, width: number } | false} */ (null));
+  const [picture, setPicture] = useState(/** @type {{ path: string, width: number } | false | null} */ (null));
   // The app shows the label, and people may have accounts in several pools.
   const label = account.includes("@") ? `${account} (${location.hostname})` : `${account}@${location.hostname}`;
   const address = `otpauth://totp/ovm:${encodeURIComponent(label)}?secret=${secret}&issuer=ovm`;
@@ -61,7 +61,7 @@ export function NewSecret({ account, secret }) {
           <path d=${picture?.path} />
         </svg>
       `}
-      <code>${secret.match(/.{4}/g).join(" ")}</code>
+      <code>${secret.match(/.{4}/g)?.join(" ")}</code>
     </div>
   `;
 }

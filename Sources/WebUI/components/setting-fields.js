@@ -4,7 +4,7 @@ import { usePool } from "../base/pool.js";
 import { Check, Field, SizeField, useFollowing } from "./dialog.js";
 
 /**
- * @typedef {Pick<API.ChangeMachine, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB" | "maximumVirtualCPUs"
+ * @typedef {Pick<WithoutNull<API.ChangeMachine>, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB" | "maximumVirtualCPUs"
  *   | "bootOrder" | "preferredServers" | "protect" | "autostart" | "startOrder" | "startDelaySeconds">} Settings
  * @typedef {{ values: Settings, change: (some: Settings) => void, help?: { [Name in keyof Settings]?: string } }} Editing
  */
@@ -47,9 +47,12 @@ export const ticked = (values, change, name) => ({
 function NumberField({ values, change, help, name, ...rest }) {
   /** @type {Ref<HTMLElement>} */
   const field = useRef();
-  const input = () => field.current.querySelector("input");
-  const shown = () => (input().value ? Number(input().value) : undefined);
-  useFollowing(/** @type {number} */ (values[name]), shown, () => (input().value = String(values[name] ?? "")));
+  const input = () => field.current?.querySelector("input");
+  const shown = () => (input()?.value ? Number(input()?.value) : undefined);
+  useFollowing(/** @type {number | undefined} */ (values[name]), shown, () => {
+    const element = input();
+    if (element) element.value = String(values[name] ?? "");
+  });
   return html`
     <div ref=${field} onInput=${() => change({ [name]: shown() })}>
       <${Field} type="number" data-field=${name} value=${values[name]} help=${help?.[name]} ...${rest} />

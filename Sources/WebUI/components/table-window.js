@@ -42,12 +42,12 @@ function useFittingColumns(table, all, hasBoxes, isNarrow) {
   const [width, setWidth] = useState(usualWidth);
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([{ contentRect }]) => contentRect.width && setWidth((usualWidth = contentRect.width)));
-    observer.observe(table.current);
+    if (table.current) observer.observe(table.current);
     return () => observer.disconnect();
   }, []);
   let needed = all.reduce((sum, column) => sum + leastOf(column) + GAP, EDGES + (hasBoxes ? BOX : -GAP));
   const left = /** @type {Column<Listed>[]} */ ([]);
-  for (const column of all.filter(({ rank }) => rank).sort((a, b) => b.rank - a.rank)) {
+  for (const column of all.filter(({ rank }) => rank).sort((a, b) => (b.rank ?? 0) - (a.rank ?? 0))) {
     if (isNarrow || needed <= width) break;
     needed -= leastOf(column) + GAP;
     left.push(column);
@@ -65,8 +65,7 @@ const trackOf = (column) => (column.width?.[1] ? `minmax(${leastOf(column)}px, $
 function useWindowOfRows(table, total, height) {
   const lastAbove = (/** @type {number} */ bottom) => Math.max(1, Math.ceil(bottom / height));
   const [range, setRange] = useState(() => [0, lastAbove(window.innerHeight - usualTop)]);
-  /** @type {Ref<number>} */
-  const timer = useRef();
+  const timer = useRef(0);
   const measure = (/** @type {boolean} */ withSpare) => {
     // The timer may run after the table has gone.
     if (!table.current) return;
@@ -128,6 +127,8 @@ function assignElements(former, keys) {
  * @extends {Component<RowProperties>}
  */
 class Row extends Component {
+  /** @type {Drawing} */ cells;
+
   /** @param {RowProperties} next */
   shouldComponentUpdate(next) {
     // The focus does not pass to another item.
@@ -156,7 +157,7 @@ class Row extends Component {
               aria-label=${`Select ${item.name}`}
               checked=${isChosen}
               tabindex=${tabindex}
-              onClick=${(event) => select.current(index, event)}
+              onClick=${(event) => select.current?.(index, event)}
             />
           </div>
         `}
@@ -204,6 +205,7 @@ export function WindowOfRows({
   const lastClicked = useRef(0);
 
   const focus = (/** @type {number} */ index) => {
+    if (!body.current) return;
     const target = Math.max(0, Math.min(items.length - 1, index));
     setActive(target);
     const top = body.current.getBoundingClientRect().top + target * height;
@@ -217,6 +219,7 @@ export function WindowOfRows({
   };
   /** @param {number} index @param {MouseEvent | KeyboardEvent} event */
   const select = (index, event) => {
+    if (!selection || !onSelect) return;
     const [from, to] = event.shiftKey ? [lastClicked.current, index].sort((a, b) => a - b) : [index, index];
     const isOn = !selection.has(items[index].id);
     const next = new Set(selection);
@@ -272,7 +275,7 @@ export function WindowOfRows({
                 type="checkbox"
                 aria-label="Select all"
                 checked=${isAll}
-                onChange=${() => onSelect(isAll ? new Set() : new Set(items.map(idOf)))}
+                onChange=${() => onSelect?.(isAll ? new Set() : new Set(items.map(idOf)))}
               />
             </div>
           `}

@@ -61,6 +61,7 @@ function FlowingRows({ label, items = [], columns: declared, actions, keyOf = (i
   const [isStacked, setIsStacked] = useState(window.innerWidth < needed);
   useLayoutEffect(() => {
     const element = table.current;
+    if (!element) return undefined;
     const measure = () => setIsStacked(element.clientWidth < needed);
     measure();
     // A change of the height inside the observer's call is an error in the browser.

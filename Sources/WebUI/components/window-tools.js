@@ -12,7 +12,7 @@ import { Dialog, Field, FormDialog } from "./dialog.js";
 /** @param {{ machine: API.Machine, view: PoolView, onClose: () => void }} props */
 export function CDDialog({ machine, view, onClose }) {
   const { value: detail, problem } = useReading((signal) => get(`/vms/${part(machine.name)}`, undefined, signal), machine.id);
-  const [device, setDevice] = useState(/** @type {string} */ (null));
+  const [device, setDevice] = useState(/** @type {string | null} */ (null));
   const drives = detail?.disks?.filter((disk) => disk.isCDROM) ?? [];
   const drive = drives.find((disk) => disk.device === device) ?? drives[0];
   const files = view.list("volumes").filter(({ kind, status }) => kind === "iso" && status === "ready");
@@ -119,20 +119,22 @@ export function PhoneKeyboard({ keyboard }) {
   const [held, setHeld] = useState(own.held);
   const hold = (/** @type {string[]} */ keys) => setHeld((own.held = keys));
   const refill = () => {
+    if (!field.current) return;
     field.current.value = own.text = FILLER;
     field.current.setSelectionRange(FILLER.length, FILLER.length);
   };
   useLayoutEffect(() => {
     // Safari would correct commands as if they were English words.
-    field.current.setAttribute("autocorrect", "off");
+    field.current?.setAttribute("autocorrect", "off");
     refill();
-    field.current.focus();
+    field.current?.focus();
   }, []);
   const press = (/** @type {string} */ key) => {
     keyboard.press([...own.held, key]);
     hold([]);
   };
   const sendDifference = () => {
+    if (!field.current) return;
     const [before, after] = [[...own.text], [...field.current.value]];
     let same = 0;
     while (same < before.length && before[same] === after[same]) same += 1;
@@ -145,7 +147,7 @@ export function PhoneKeyboard({ keyboard }) {
   const pressExtra = (/** @type {string} */ key) => {
     press(key);
     refill();
-    field.current.focus();
+    field.current?.focus();
   };
   const pressReal = (/** @type {KeyboardEvent} */ event) => {
     if (!BROWSER_KEYS[event.key]) return;
@@ -154,7 +156,7 @@ export function PhoneKeyboard({ keyboard }) {
   };
   const toggle = (/** @type {string} */ key) => {
     hold(held.includes(key) ? held.filter((other) => other !== key) : [...held, key]);
-    field.current.focus();
+    field.current?.focus();
   };
   return html`
     <div class="phone-keys" role="group" aria-label="Keyboard" onMouseDown=${(event) => event.preventDefault()}>

@@ -39,8 +39,8 @@ function useFailures() {
   useRequests();
   return [
     ...[...uploads.values()].filter(({ state }) => state === "failed").map((upload) => ({
-      key: `upload ${upload.record.task}`, title: `Upload ${upload.record.volume}`, text: upload.problem.message,
-      remedy: upload.problem.remedy, dismiss: () => upload.forget(),
+      key: `upload ${upload.record.task}`, title: `Upload ${upload.record.volume}`, text: upload.problem?.message,
+      remedy: upload.problem?.remedy, dismiss: () => upload.forget(),
     })),
     ...refusedRequests().map(({ machine, word, problem, dismiss }) => ({
       key: `request ${machine.id}`, title: `${word} ${machine.name}`,
@@ -55,7 +55,7 @@ function useFailures() {
 
 /** @param {Failure[]} failures */
 function dismissAll(failures) {
-  dismissTasks(failures.filter(({ task }) => task).map(({ task }) => task.id));
+  dismissTasks(failures.flatMap(({ task }) => task?.id ?? []));
   for (const failure of failures) if (!failure.task) failure.dismiss();
 }
 
@@ -77,7 +77,7 @@ function UploadRow({ upload }) {
   const { state, share, problem, record } = upload;
   const isOver = state === "sent" && Boolean(now.tasks.get(record.task)?.endedAt);
   const choose = (/** @type {On<Event, HTMLInputElement>} */ { target }) => {
-    if (target.files.length) upload.continueWith(joined(inOrder(target.files)));
+    if (target.files?.length) upload.continueWith(joined(inOrder(target.files)));
   };
   return html`
     <li data-state=${state} data-kept=${upload.isKept}>
@@ -163,7 +163,7 @@ function Drawer({ tasks, failures, onClose }) {
   const canAct = mayAct(useSession(), "user") && !now.blockedReason;
   /** @type {Ref<HTMLElement>} */
   const drawer = useRef();
-  useLayoutEffect(() => drawer.current.focus(), []);
+  useLayoutEffect(() => drawer.current?.focus(), []);
   const sent = openUploads();
   // On a narrow window the drawer covers the screen that a link opens.
   const leave = (/** @type {On<MouseEvent>} */ { target }) => target.closest("a") && matchMedia("(max-width: 1250px)").matches && onClose();
@@ -218,7 +218,7 @@ export function Work() {
   const label = [count(running, "running task"), uploadWord, failures.length && count(failures.length, "failure")].filter(Boolean);
   const close = () => {
     setIsOpen(false);
-    button.current.focus();
+    button.current?.focus();
   };
   return html`
     <button

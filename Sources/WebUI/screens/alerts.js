@@ -4,11 +4,11 @@ import { get, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { withRemedy } from "../base/words.js";
-import { AlertList, alertVersion, groupAlerts } from "../components/alert-list.js";
+import { AlertList, groupAlerts, useAlertVersion } from "../components/alert-list.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
-import { Status } from "../components/icon.js";
+import { Table } from "../components/table.js";
 
 /** @type {Record<string, Look>} */
 const WAY_LOOKS = {
@@ -16,21 +16,21 @@ const WAY_LOOKS = {
   sent: { word: "Sent", symbol: "done", tone: "good" },
 };
 const WAYS = { mail: "Mail", webhook: "Webhook" };
+/** @type {Column<API.ExposedSecret>[]} */
+const SECRET_COLUMNS = [{ title: "Secret", value: ({ message }) => message, note: ({ remedy }) => remedy?.text }];
 
 /** @param {{ ways: API.AlertWay[], server?: string }} props */
-const WayList = ({ ways, server }) => html`
-  <ul class="devices alerts" aria-live="polite">
-    ${ways.map((way) => html`
-      <li key=${way.way}>
-        <${Status} status=${WAY_LOOKS[way.cause ? "failed" : "sent"]} />
-        <div>
-          <b>${WAYS[way.way]}</b>
-          <span>${way.cause ? withRemedy(way.cause, way.remedy) : `Server ${server} has sent a test message.`}</span>
-        </div>
-      </li>
-    `)}
-  </ul>
-`;
+function WayList({ ways, server }) {
+  /** @type {Column<API.AlertWay>[]} */
+  const columns = [
+    { id: "name", title: "Channel", value: ({ way }) => WAYS[way] },
+    {
+      title: "Status", status: ({ cause }) => WAY_LOOKS[cause ? "failed" : "sent"],
+      note: ({ cause, remedy }) => (cause ? withRemedy(cause, remedy) : `Server ${server} has sent a test message.`),
+    },
+  ];
+  return html`<div aria-live="polite"><${Table} label="Deliveries" items=${ways} columns=${columns} keyOf=${({ way }) => way} /></div>`;
+}
 
 /** @param {{ settings: API.AlertSettings, onClose: () => void }} props */
 function DeliveryDialog({ settings: present, onClose }) {
@@ -102,13 +102,9 @@ function SecretsCard({ view }) {
   );
   const dismiss = () => attempt("dismiss-secrets", ["the secrets"], () => request("DELETE", "/pool/exposed-secrets"));
   const mayDismiss = mayAct(session, "administrator") && !view.blockedReason;
-  return value?.secrets.length > 0 && html`
+  return value && value.secrets.length > 0 && html`
     <${Card} title="Secrets that a removed server knows" actions=${mayDismiss && html`<${Button} kind="small" onClick=${dismiss}>Dismiss<//>`}>
-      <ul class="devices alerts">
-        ${value.secrets.map((secret) => html`
-          <li key=${secret.message}><div><b>${secret.message}</b><span>${secret.remedy?.text}</span></div></li>
-        `)}
-      </ul>
+      <${Table} label="Secrets" items=${value.secrets} columns=${SECRET_COLUMNS} keyOf=${({ message }) => message} />
     <//>
   `;
 }
@@ -166,7 +162,7 @@ function DeliveryCard({ ways, view }) {
 export function AlertsScreen() {
   const view = usePool();
   const { seesWholePool } = useSession().account;
-  const reading = useReading((signal) => get("/alerts", { consistency: "stale", all: "true" }, signal), "alerts", alertVersion(view));
+  const reading = useReading((signal) => get("/alerts", { consistency: "stale", all: "true" }, signal), "alerts", useAlertVersion(view));
   const { value, problem } = reading;
   const { troubles, advice, mayHandle, summary } = groupAlerts(reading);
   const resolved = value?.alerts.filter((alert) => alert.endedAt) ?? [];

@@ -34,7 +34,7 @@ function PlanDialog({ plan, targets, onClose }) {
     const body = {
       all: ifChanged(isForAll, plan?.all),
       tags: ifChanged(tags, plan?.tags),
-      targets: ifChanged(form.getAll("targets"), plan && targets.filter((name) => plan.targets.includes(name))),
+      targets: ifChanged(form.getAll("targets"), plan && targets.filter((name) => plan.targets?.includes(name))),
       at: ifChanged(form.get("at"), plan?.at),
       everyHours: ifChanged(/** @type {API.BackupPlan["everyHours"]} */ (Number(form.get("hours"))), plan?.everyHours),
       days: ifChanged(/** @type {API.BackupPlan["days"]} */ (form.getAll("days")), plan?.days),
@@ -47,7 +47,7 @@ function PlanDialog({ plan, targets, onClose }) {
       testTimeoutSeconds: ifChanged(Number(form.get("seconds")) || undefined, plan?.testTimeoutSeconds),
       alertAfterHours: ifChanged(Number(form.get("alert")), plan?.alertAfterHours),
     };
-    if (!plan) return request("POST", "/backup-plans", { body: { ...body, vms, groups, name: form.get("name").trim() } });
+    if (!plan) return request("POST", "/backup-plans", { body: { ...body, tags, vms, groups, name: form.get("name").trim() } });
     const names = {
       addVMs: without(vms, plan.vms),
       removeVMs: without(plan.vms, vms),
@@ -68,7 +68,7 @@ function PlanDialog({ plan, targets, onClose }) {
       `}
       <fieldset class="boxes">
         <legend>Targets</legend>
-        ${targets.map((name, index) => html`<${Check} key=${name} name="targets" value=${name} label=${name} checked=${plan?.targets.includes(name) ?? !index} />`)}
+        ${targets.map((name, index) => html`<${Check} key=${name} name="targets" value=${name} label=${name} checked=${plan?.targets?.includes(name) ?? !index} />`)}
       </fieldset>
       <div class="side-by-side">
         <${Field} label="Time" name="at" type="time" value=${plan?.at ?? "02:00"} required />
@@ -134,15 +134,15 @@ const COLUMNS = [
 
 /** @param {{ view: PoolView, isAdministrator: boolean, canAct: boolean }} props */
 export function Plans({ view, isAdministrator, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ plan?: API.BackupPlan }} */ (null));
-  const [refusal, setRefusal] = useState(/** @type {Problem} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ plan?: API.BackupPlan } | null} */ (null));
+  const [refusal, setRefusal] = useState(/** @type {Problem | null} */ (null));
   const read = async () => ({
     plans: (await getAll("/backup-plans", "plans", { consistency: "stale" })).documents,
     targets: isAdministrator ? (await getAll("/backup-targets", "targets", { consistency: "stale" })).documents.map(({ name }) => name) : [],
   });
   const { value, problem } = useReading(read, "backup plans", view.index);
   const run = (/** @type {Promise<unknown>} */ promise) => promise.then(() => setRefusal(null), setRefusal);
-  /** @param {API.BackupPlan} plan @returns {MenuItem[]} */
+  /** @param {API.BackupPlan} plan @returns {MenuItems} */
   const menu = (plan) => {
     const path = /** @type {const} */ (`/backup-plans/${part(plan.name)}`);
     const turn = () => request("PATCH", path, { body: { isOn: !plan.isOn } });
@@ -155,7 +155,7 @@ export function Plans({ view, isAdministrator, canAct }) {
   };
   const advice = value?.targets.length ? "A plan backs up machines on a schedule." : html`First <a href="/ui/backups?tab=targets">add a target</a>.`;
   return html`
-    <${Card} title="Plans" actions=${canAct && value?.targets.length > 0 && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>New plan<//>`}>
+    <${Card} title="Plans" actions=${canAct && value && value.targets.length > 0 && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>New plan<//>`}>
       <${ProblemBox} problem=${refusal ?? problem} onDismiss=${refusal && (() => setRefusal(null))} />
       ${!value && !problem && html`<div class="skeleton"></div>`}
       <${Table}
@@ -166,7 +166,7 @@ export function Plans({ view, isAdministrator, canAct }) {
         actions=${(plan) => html`<${Menu} label=${`Actions for ${plan.name}`} items=${menu(plan)} isHidden=${!canAct} />`}
         empty=${html`<${Empty} icon="backup" title="No plans">${isAdministrator ? advice : "An administrator can add one."}<//>`}
       />
-      ${dialog && html`<${PlanDialog} plan=${dialog.plan} targets=${value.targets} onClose=${() => setDialog(null)} />`}
+      ${dialog && value && html`<${PlanDialog} plan=${dialog.plan} targets=${value.targets} onClose=${() => setDialog(null)} />`}
     <//>
   `;
 }

@@ -108,7 +108,7 @@ function AddDialog({ onClose }) {
   const [isNew, setIsNew] = useState(true);
   const { value: random } = useReading(makeToken, "key");
   const submit = (/** @type {Form} */ form) =>
-    request("POST", "/backup-targets", {
+    random && request("POST", "/backup-targets", {
       body: { ...accessIn(form), name: name.trim(), address: address.trim(), key: isNew ? random.text : form.get("key").trim(), create: isNew },
     });
   const ways = [
@@ -203,7 +203,7 @@ const OBJECT_COLUMNS = [
  * @param {AboutTarget} props
  */
 function PoolRestoreDialog({ target, view, onClose }) {
-  const [report, setReport] = useState(/** @type {API.PoolRestore & { isDryRun: boolean, choice: string }} */ (null));
+  const [report, setReport] = useState(/** @type {API.PoolRestore & { isDryRun: boolean, choice: string } | null} */ (null));
   const { confirm, offer, box } = useConfirmation();
   const isComplete = report && report.next === undefined;
   const submit = async (/** @type {Form} */ form) => {
@@ -233,7 +233,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
   // The disks of an object arrive after the answer.
   const objects = (report?.objects ?? [])
     .map((object) => {
-      const task = view.tasks.get(object.task);
+      const task = view.task(object.task);
       return task?.status === "failed" ? { ...object, status: /** @type {const} */ ("failed"), notes: [task.cause] } : { ...object, isBusy: task && !task.endedAt };
     })
     .sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
@@ -249,7 +249,9 @@ function PoolRestoreDialog({ target, view, onClose }) {
       <${Field} label="Backup of the pool" name="backup" help="Optional. Its ID chooses the pool, if several have used the target." />
       ${report && html`
         <p role="status">
-          ${report.pool ? `Pool ${report.pool}, with its description from ${fullMoment(report.savedAt)}` : "Only backups of machines"}: ${count(report.total, "object")}.
+          ${report.pool && report.savedAt
+            ? `Pool ${report.pool}, with its description from ${fullMoment(report.savedAt)}`
+            : "Only backups of machines"}: ${count(report.total, "object")}.
         </p>
         ${!isComplete && html`<${Progress} permille=${(1000 * objects.length) / report.total} label="Restore" />`}
         <${Table} label="Objects" items=${objects} columns=${OBJECT_COLUMNS} keyOf=${({ kind, name }) => `${kind} ${name}`} />
@@ -283,10 +285,10 @@ const COLUMNS = [
 
 /** @param {{ view: PoolView, canAct: boolean }} props */
 export function Targets({ view, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ Shown: Function, target?: API.BackupTarget }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ Shown: Function, target?: API.BackupTarget } | null} */ (null));
   const read = async () => (await getAll("/backup-targets", "targets", { consistency: "stale" })).documents;
   const { value: targets, problem } = useReading(read, "backup targets", view.index);
-  /** @param {API.BackupTarget} target @returns {MenuItem[]} */
+  /** @param {API.BackupTarget} target @returns {MenuItems} */
   const menu = (target) => [
     ["Check now", "done", () => setDialog({ Shown: CheckDialog, target })],
     ["Change", "edit", () => setDialog({ Shown: ChangeDialog, target })],

@@ -65,7 +65,7 @@ function Machines({ view }) {
 export function BackupsScreen() {
   const view = usePool();
   const session = useSession();
-  const unplanned = view.pool?.machinesWithoutBackupPlan;
+  const unplanned = view.pool?.machinesWithoutBackupPlan ?? 0;
   if (view.isPast || !session.features.includes("storage")) {
     return html`
       <${Heading} title="Backups" />

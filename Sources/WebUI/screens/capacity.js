@@ -35,7 +35,7 @@ function CapacityDialog({ settings, onClose }) {
     };
     return request("PATCH", "/pool/settings", { body: { capacity }, match: `"${settings.changedAt}"` });
   };
-  const { admission, isBalanceAutomatic, balanceThreshold, balanceQuietSeconds } = settings.capacity;
+  const { admission, isBalanceAutomatic, balanceThreshold, balanceQuietSeconds } = settings.capacity ?? {};
   return html`
     <${FormDialog} title="Capacity settings" action="Save" onClose=${onClose} onSubmit=${submit}>
       <${Field}
@@ -76,15 +76,16 @@ function CapacitySettings({ view }) {
   const [isChanging, setIsChanging] = useState(false);
   const canAct = mayAct(useSession(), "administrator") && !view.blockedReason;
   const capacity = view.pool?.settings.capacity;
-  if (!capacity) return null;
+  if (!view.pool || !capacity) return null;
+  const { balanceThreshold: threshold, balanceQuietSeconds: quietSeconds } = capacity;
   return html`
     <${Card} title="Settings" actions=${canAct && html`<${Button} kind="small" onClick=${() => setIsChanging(true)}>Change<//>`}>
       <${Facts}
         facts=${[
           ["A start that takes the room away", capacity.admission === "refuse" ? "is refused" : "gives a warning"],
           ["Automatic balance", capacity.isBalanceAutomatic ? "On" : "Off"],
-          ["Threshold", count(capacity.balanceThreshold, "percentage point")],
-          ["Quiet time", duration(capacity.balanceQuietSeconds * 1000)],
+          ["Threshold", threshold === undefined ? undefined : count(threshold, "percentage point")],
+          ["Quiet time", quietSeconds === undefined ? undefined : duration(quietSeconds * 1000)],
         ]}
       />
       ${isChanging && html`<${CapacityDialog} settings=${view.pool.settings} onClose=${() => setIsChanging(false)} />`}

@@ -22,7 +22,7 @@ export function CertificateCard({ canAct, index }) {
   const [isSetting, setIsSetting] = useState(false);
   const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0, index);
   const { value: own } = useReading((signal) => get("/pool/certificate", { consistency: "stale" }, signal), "certificate", index);
-  const names = own?.names.join(", ");
+  const names = own?.names.join(", ") ?? "";
   const remove = () => attempt("remove-certificate", [names], () => request("DELETE", "/pool/certificate"));
   const rotate = () => attempt("replace-authority", ["the pool"], () => request("POST", "/pool/authority/rotate"));
   return html`
@@ -35,7 +35,7 @@ export function CertificateCard({ canAct, index }) {
         `
       }>
       ${names ? html`
-        <${Facts} facts=${[["Names", names], ["Valid until", html`<${Time} at=${own.expiresAt} />`]]} />
+        <${Facts} facts=${[["Names", names], ["Valid until", html`<${Time} at=${own?.expiresAt} />`]]} />
       ` : html`
         <p>Browsers warn about these pages until the pool has a certificate of your organisation, or until they trust its authority.</p>
       `}

@@ -93,8 +93,8 @@ function Form({ machine, tags, view }) {
   /** @type {Ref<HTMLElement>} */
   const form = useRef();
   useEffect(() => {
-    /** @type {HTMLElement} */
-    const field = form.current.querySelector(`[data-field="${CSS.escape(readRoute().query.get("field") ?? "")}"]`);
+    /** @type {HTMLElement | null | undefined} */
+    const field = form.current?.querySelector(`[data-field="${CSS.escape(readRoute().query.get("field") ?? "")}"]`);
     field?.focus({ preventScroll: true });
     field?.scrollIntoView({ block: "center" });
   }, []);

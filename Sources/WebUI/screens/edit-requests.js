@@ -9,6 +9,11 @@ import { arrival, now as live } from "../base/pool.js";
  * @typedef {import("../components/setting-fields.js").Settings & API.AssignMachine
  *   & Pick<API.ChangeMachine, "firmware" | "os" | "display" | "onCrash" | "force"> & { rules?: string[], tags?: TagChange[] }} Values
  */
+/**
+ * The values of an existing machine.
+ * @typedef {Values & Pick<API.Requirements, "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB" | "maximumVirtualCPUs">
+ *   & { rules: string[], preferredServers: string[] }} Former
+ */
 /** @typedef {keyof typeof WORDS} Name */
 /** @typedef {{ added: string[], removed: string[] }} Toggles */
 /** @typedef {Omit<Values, "rules" | "preferredServers"> & { rules?: Toggles, preferredServers?: Toggles }} Draft */
@@ -30,7 +35,7 @@ export const isPlaced = (machine) => Boolean(machine.server) || machine.status =
 /**
  * The values that the machine has at its next start.
  * @param {API.Machine} machine @param {API.Rule[]} rules
- * @returns {Values}
+ * @returns {Former}
  */
 export function valuesOf(machine, rules) {
   const { name, description = "", group, owner, autostart, startOrder, startDelaySeconds, requirements } = machine;
@@ -53,18 +58,18 @@ const toggled = (names, { added, removed }) => [...without(names, removed), ...w
 
 /**
  * The part of an input that a draft keeps: no value that the machine has already, and of a list only the boxes that differ.
- * @param {Values} former @param {Values} some
+ * @param {Former} former @param {Values} some
  * @returns {Draft}
  */
 export const draftOf = (former, some) =>
   Object.fromEntries(/** @type {Name[]} */ (Object.keys(some)).map((name) => {
-    if (name === "rules" || name === "preferredServers") return [name, togglesOf(former[name], some[name])];
+    if (name === "rules" || name === "preferredServers") return [name, togglesOf(former[name], some[name] ?? former[name])];
     return [name, some[name] === (former[name] ?? "") ? undefined : some[name]];
   }));
 
 /**
  * The values that a draft asks for.
- * @param {Values} former @param {Draft} draft
+ * @param {Former} former @param {Draft} draft
  * @returns {Values}
  */
 export const changesOf = (former, { rules, preferredServers, ...rest }) => ({
@@ -76,7 +81,7 @@ export const changesOf = (former, { rules, preferredServers, ...rest }) => ({
 /**
  * `changed`: the values that differ. `now` and `later` have their names, by the time at which they take effect. `keys`: those of
  * the tags in the form. `maxima`: those that the pool sets if the request names none.
- * @param {API.Machine} machine @param {Values} former @param {Values} changes @param {API.Tag[]} tags
+ * @param {API.Machine} machine @param {Former} former @param {Values} changes @param {API.Tag[]} tags
  */
 export function planOf(machine, former, changes, tags) {
   const valueOf = (/** @type {string} */ key) => tags.find((tag) => tag.key === key)?.value ?? null;
@@ -116,6 +121,12 @@ export function planOf(machine, former, changes, tags) {
   return { changed, later, now: names.filter((name) => !later.includes(name)), losesMuch, keys, maxima };
 }
 
+/** @param {import("../components/setting-fields.js").Settings} values */
+export function checkMaxima({ memoryMiB = 0, virtualCPUs = 0, maximumMemoryMiB = Infinity, maximumVirtualCPUs = Infinity }) {
+  if (maximumMemoryMiB < memoryMiB || maximumVirtualCPUs < virtualCPUs)
+    throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
+}
+
 /** @param {object} body */
 const hasValues = (body) => Object.values(body).some((value) => value !== undefined);
 
@@ -129,7 +140,7 @@ const settingsOf = (values, names) => Object.fromEntries(SETTINGS.map((name) => 
 
 /**
  * The pool takes the changes in several requests. If it refuses one of them, the problem says that the earlier ones are saved.
- * @param {API.Machine} machine @param {Values} former @param {ReturnType<typeof planOf>} plan @param {string} reason
+ * @param {API.Machine} machine @param {Former} former @param {ReturnType<typeof planOf>} plan @param {string} reason
  */
 export async function save(machine, former, { changed, now, later, losesMuch, keys }, reason) {
   const path = /** @type {const} */ (`/vms/${part(machine.name)}`);
@@ -137,8 +148,7 @@ export async function save(machine, former, { changed, now, later, losesMuch, ke
   if (name && live.named("machines", name)) throw new Problem({ title: "The name is taken", detail: `Another machine is called ${name}.` });
   if (new Set(keys).size < keys.length) throw new Problem({ title: "Two tags have the same key", detail: "Remove one of them." });
   const { memoryMiB, virtualCPUs } = { ...former, ...changed };
-  if (changed.maximumMemoryMiB < memoryMiB || changed.maximumVirtualCPUs < virtualCPUs)
-    throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
+  checkMaxima({ ...changed, memoryMiB, virtualCPUs });
   // The pool takes only the whole list, and the form can be a moment behind.
   const preferredServers = changed.preferredServers
     && toggled((await get(path)).preferredServers, togglesOf(former.preferredServers, changed.preferredServers));

@@ -20,7 +20,7 @@ const Product = () => html`
 function SecondStep({ name, password, secret, onLogIn, onBack }) {
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
-  const [begun, setBegun] = useState(/** @type {Session} */ (null));
+  const [begun, setBegun] = useState(/** @type {Session | null} */ (null));
   /** @type {Ref<HTMLElement>} */
   const form = useRef();
   useLayoutEffect(() => focusIn(form.current, "[data-focus]"), [begun]);
@@ -33,7 +33,7 @@ function SecondStep({ name, password, secret, onLogIn, onBack }) {
       else onLogIn(session);
     } catch (problem) {
       setState({ problem });
-      /** @type {HTMLInputElement} */ (form.current.querySelector("[data-focus]")).select();
+      /** @type {HTMLInputElement | null | undefined} */ (form.current?.querySelector("[data-focus]"))?.select();
     }
   };
   return html`
@@ -67,7 +67,7 @@ export function LoginScreen({ session, onLogIn }) {
   const [state, setState] = useState({});
   /** @type {Ref<HTMLElement>} */
   const form = useRef();
-  const [step, setStep] = useState(/** @type {{ name: string, password: string, secret?: string }} */ (null));
+  const [step, setStep] = useState(/** @type {{ name: string, password: string, secret?: string } | null} */ (null));
   useEffect(() => void (step || focusIn(form.current, "[data-focus]")), [way, step]);
   const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();

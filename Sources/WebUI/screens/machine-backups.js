@@ -9,7 +9,7 @@ import { Button, Card, Empty, ProblemBox, Time, useReading } from "../components
 import { Check, Dialog, Field, FormDialog } from "../components/dialog.js";
 import { Table } from "../components/table.js";
 
-/** @type {Record<API.BackupResult["reading"], string>} */
+/** @type {Record<NonNullable<API.BackupResult["reading"]>, string>} */
 const READINGS = {
   changes: "only the changes",
   "no-base": "all, because there was no earlier state to compare with",

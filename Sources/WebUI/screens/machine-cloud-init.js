@@ -26,7 +26,7 @@ function SettingsDialog({ machine, settings: present, onClose }) {
     };
     return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/cloud-init`, { body }));
   };
-  const hasData = settings?.userDataBytes > 0;
+  const hasData = Boolean(settings?.userDataBytes);
   return html`
     <${FormDialog} title=${`cloud-init settings of ${machine.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>
       <p>The guest reads the settings at its next boot.</p>
@@ -88,7 +88,7 @@ export function CloudInit({ machine, detail: { cloudInit: settings }, canAct }) 
           facts=${[
             ["Host name", settings.hostName],
             ["User", settings.user],
-            ["SSH keys", keys.length ? keys : "None"],
+            ["SSH keys", keys?.length ? keys : "None"],
             ["DNS servers", settings.nameServers.join(", ")],
             ["User data", settings.userDataBytes ? `${count(settings.userDataBytes, "byte")}, secret` : "None"],
           ]}

@@ -14,15 +14,15 @@ import { isPlaced } from "./edit-requests.js";
  * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
  */
 function Text({ machine, detail, canAct }) {
-  const [text, setText] = useState(/** @type {{ text: string, version: string, former: string }} */ (null));
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [text, setText] = useState(/** @type {{ text: string, version?: string, former: string } | null} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const canEdit = canAct && !machine.locked;
   const isOn = isPlaced(machine);
-  const present = detail && { text: (detail.nextStart ?? detail).configuration, version: detail.configurationVersion };
+  const present = detail && { text: (detail.nextStart ?? detail).configuration ?? "", version: detail.configurationVersion };
   const isChanged = text && text.text !== text.former;
   const isOld = isChanged && present && present.version !== text.version && present.text !== text.text;
   const load = () => {
-    setText({ ...present, former: present.text });
+    if (present) setText({ ...present, former: present.text });
     setProblem(null);
   };
   const end = () => {
@@ -117,8 +117,8 @@ export function Configuration({ machine, detail, canAct }) {
             ["Memory", size(requirements.memoryMiB)],
             ["At most", size(requirements.maximumMemoryMiB)],
             ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
-            ["Operating system", SYSTEMS[detail?.os]],
-            ["Firmware", FIRMWARES[detail?.firmware]],
+            ["Operating system", detail?.os && SYSTEMS[detail.os]],
+            ["Firmware", detail?.firmware && FIRMWARES[detail.firmware]],
             ["Boot order", bootWords(detail?.bootOrder)],
             ["After a crash", CRASH_ACTIONS[requirements.onCrash]],
             ["After its watchdog fires", requirements.onWatchdog && CRASH_ACTIONS[requirements.onWatchdog]],

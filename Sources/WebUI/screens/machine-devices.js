@@ -230,11 +230,11 @@ const COLUMNS = [
 
 /** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Devices({ machine, detail, view, canAct }) {
-  const [attaching, setAttaching] = useState(/** @type {string} */ (null));
-  const [leaving, setLeaving] = useState(/** @type {Leaving} */ (null));
-  const [growing, setGrowing] = useState(/** @type {API.Volume} */ (null));
-  const [moving, setMoving] = useState(/** @type {API.Volume} */ (null));
-  const [begun, setBegun] = useState(/** @type {number} */ (null));
+  const [attaching, setAttaching] = useState(/** @type {string | null} */ (null));
+  const [leaving, setLeaving] = useState(/** @type {Leaving | null} */ (null));
+  const [growing, setGrowing] = useState(/** @type {API.Volume | null} */ (null));
+  const [moving, setMoving] = useState(/** @type {API.Volume | null} */ (null));
+  const [begun, setBegun] = useState(/** @type {number | null} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
   const eject = (/** @type {string} */ drive) => {
     const send = () => request("DELETE", `/vms/${part(machine.name)}/cds/${part(drive)}`);

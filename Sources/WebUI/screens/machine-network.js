@@ -12,7 +12,7 @@ import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { Table } from "../components/table.js";
 import { isPlaced } from "./edit-requests.js";
 
-/** @type {Record<API.MachineInterface["filter"], Look>} */
+/** @type {Record<NonNullable<API.MachineInterface["filter"]>, Look>} */
 const FILTERS = {
   protected: { word: "Filtered", symbol: "lock", tone: "good" },
   trusted: { word: "Trusted", symbol: "done", tone: "held" },
@@ -32,6 +32,7 @@ function AttachDialog({ machine, onClose }) {
   const networks = usable(value, session, machine.group);
   const network = networks.find(({ name }) => name === chosen) ?? (networks.length === 1 ? networks[0] : undefined);
   const submit = (/** @type {Form} */ form) => {
+    if (!network) return false;
     const settings = { ...addressWish(form.get("address"), form.get("gateway")), trusted: form.has("trusted") };
     const body = { interface: `bridge=${network.name}`, settings };
     return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/interfaces`, { body, query: nextStartQuery(form) }));
@@ -65,7 +66,7 @@ function ChangeDialog({ machine, entry, position, onClose }) {
     const [own, routers, shared] = ["address", "gateway", "shared"].map((name) => listOf(form.get(name)));
     const isChanged = String([own, routers]) !== String([addresses, gateways]) || form.has("range");
     // An interface without a gateway of its own follows the gateway of the range.
-    const usual = network?.ranges.map(({ gateway }) => gateway) ?? [];
+    const usual = network?.ranges.flatMap(({ gateway }) => gateway ?? []) ?? [];
     /** @type {API.ChangeInterface} */
     const body = {
       addresses: isChanged ? own : undefined,
@@ -77,7 +78,7 @@ function ChangeDialog({ machine, entry, position, onClose }) {
     return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`, { body }));
   };
   // A guest with DHCP loses its traffic when its interface gets an address. So that needs a choice of its own.
-  const isOlderThanRange = !addresses.length && network?.ranges.length > 0;
+  const isOlderThanRange = !addresses.length && Boolean(network?.ranges.length);
   const address = { value: addresses.join(", "), "data-focus": true, ...(isOlderThanRange && { help: "Empty: no fixed address." }) };
   const bind = (/** @type {string} */ name) => ({ name, ...(name === "address" ? address : { value: gateways.join(", ") }) });
   return html`
@@ -147,7 +148,7 @@ const COLUMNS = [
  * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
  */
 export function Interfaces({ machine, detail, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ Form: Function, entry?: Partial<API.MachineInterface>, position?: number }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ Form: Function, entry?: Partial<API.MachineInterface>, position?: number } | null} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
   /** @type {Partial<API.MachineInterface>[]} */
   const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
@@ -155,7 +156,8 @@ export function Interfaces({ machine, detail, canAct }) {
   const detach = ({ mac, bridge }, position) => {
     const warning = machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. ";
     const send = (/** @type {Form} */ form) =>
-      change(machine, "Detach", () => request("DELETE", `/vms/${part(machine.name)}/interfaces/${part(mac)}`, { query: nextStartQuery(form) }));
+      change(machine, "Detach", () =>
+        request("DELETE", `/vms/${part(machine.name)}/interfaces/${part(mac ?? position)}`, { query: nextStartQuery(form) }));
     const Form = () => html`
       <${Confirmation} action="detach" names=${[`interface ${position} from ${machine.name}`]} onClose=${close} onSubmit=${send}>
         <p>${warning}It is connected to ${bridge}.</p>
@@ -202,7 +204,7 @@ const RULE_COLUMNS = [
 ];
 
 /** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
-export function Firewall({ machine, detail: { firewall, interfaces = [] }, canAct }) {
+export function Firewall({ machine, detail: { firewall = [], interfaces = [] }, canAct }) {
   const [isAdding, setIsAdding] = useState(false);
   const canChange = canAct && !machine.locked;
   const send = (/** @type {API.ChangeFirewall} */ body) =>

@@ -27,7 +27,8 @@ function LastBackup({ machine, view }) {
   const results = value?.machines[0]?.results;
   if (!results) return "–";
   const time = results.flatMap((result) => result.time ?? []).sort().at(-1);
-  const fault = BACKUP_LOOKS[results.find(({ status }) => status === "overdue" || status === "failed")?.status];
+  const bad = results.find(({ status }) => status === "overdue" || status === "failed");
+  const fault = bad && BACKUP_LOOKS[bad.status];
   return html`
     <a href=${`/ui/vms/${part(machine.name)}?tab=backups`}>${time ? html`<${Age} at=${time} after=" ago" />` : "Never"}</a>
     ${fault && html`<div class="bad">${fault.word}</div>`}
@@ -61,8 +62,8 @@ export function Overview({ machine, detail, view, canAct, children }) {
             ["Virtual CPUs", changeable("virtualCPUs", machine.requirements.virtualCPUs)],
             ["Last backup", hasBackups ? html`<${LastBackup} machine=${machine} view=${view} />` : undefined],
             ["Type", machine.requirements.domainType.toUpperCase()],
-            ["Operating system", changeable("os", SYSTEMS[detail?.os])],
-            ["Firmware", changeable("firmware", FIRMWARES[detail?.firmware])],
+            ["Operating system", changeable("os", detail?.os && SYSTEMS[detail.os])],
+            ["Firmware", changeable("firmware", detail?.firmware && FIRMWARES[detail.firmware])],
             ["Protection", isProtecting ? changeable("protect", protectionNote(machine)) : undefined],
             ["Owner", machine.owner],
             ["Group", changeable("group", machine.group)],

@@ -32,7 +32,7 @@ export function Placement({ machine, detail, view, canAct }) {
           </p>
         `}
         ${value && "repository" in value && html`
-          <p class="note">A migration to ${value.chosen} first copies these disks to ${value.repository}: ${value.disks.join(", ")}.</p>
+          <p class="note">A migration to ${value.chosen} first copies these disks to ${value.repository}: ${value.disks?.join(", ")}.</p>
         `}
         ${value && html`<${PlacementPicture} explanation=${value} onChoose=${choose} chooseWord="Migrate here" bestWord=${isMoving ? "best other server" : "best"} />`}
       <//>

@@ -27,8 +27,8 @@ const Missing = ({ snapshot }) =>
 /** @param {{ machine: API.Machine, view: PoolView, onTask: (task: number) => void, onClose: () => void }} props */
 function TakeDialog({ machine, view, onTask, onClose }) {
   const copied = machine.requirements.diskPaths
-    .map((path) => view.volumeAt(path))
-    .filter((volume) => volume?.kind === "disk" && view.named("repositories", volume.repository)?.canClone === false)
+    .flatMap((path) => view.volumeAt(path) ?? [])
+    .filter((volume) => volume.kind === "disk" && view.named("repositories", volume.repository)?.canClone === false)
     .reduce((sum, volume) => sum + volume.sizeMiB, 0);
   const send = async (/** @type {FormData} */ form) => {
     const body = {
@@ -104,8 +104,8 @@ const COLUMNS = [
 
 /** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Snapshots({ machine, view, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ shown: string, snapshot?: API.Snapshot }} */ (null));
-  const [begun, setBegun] = useState(/** @type {number} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ shown: string, snapshot?: API.Snapshot } | null} */ (null));
+  const [begun, setBegun] = useState(/** @type {number | null} */ (null));
   const { value, problem } = useReading(
     () => getAll("/snapshots", "snapshots", { vm: machine.name, ...(view.isPast && { at: view.index }) }),
     `${machine.id} ${view.isPast && view.index}`,

@@ -38,6 +38,7 @@ const MENU = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-s
  * @param {{ machine: API.Machine, view: PoolView }} props
  */
 function Unknown({ machine, view }) {
+  const page = machine.server ? `/ui/servers/${part(machine.server)}` : "/ui/servers";
   const server = view.named("servers", machine.server);
   return html`
     <div class="advice">
@@ -45,7 +46,7 @@ function Unknown({ machine, view }) {
       <div>
         <strong>Nobody knows whether ${machine.name} runs.</strong>
         <p>
-          It was last on server <a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>
+          It was last on server <a href=${page}>${machine.server}</a>
           ${server && `, which is ${server.status}`}.${" "}
           ${machine.protection?.status === "protected"
             ? "It starts on another server as soon as the lease of that server has ended."
@@ -55,7 +56,7 @@ function Unknown({ machine, view }) {
           <li>Check whether the server is on.</li>
           <li>Repair it, or start its agent. The machine then continues.</li>
           <li>
-            If the server is off for good, <a href=${`/ui/servers/${part(machine.server)}`}>declare it dead</a>.
+            If the server is off for good, <a href=${page}>declare it dead</a>.
           </li>
         </ol>
       </div>
@@ -99,11 +100,11 @@ const LoginHelp = ({ machine }) => html`
 /** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView }} props */
 function State({ machine, detail, view }) {
   const asked = requestOf(machine);
-  const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
+  const task = view.task(machine.task) ?? view.task(asked?.task);
   const reason = machineReason(machine);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
-  const send = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
-  const cancel = () => attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], send, { isOwnPage: true });
+  const send = () => task && ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
+  const cancel = () => task && attempt("cancel-task", [`“${taskWord(task.kind)} ${task.target}”`], send, { isOwnPage: true });
   return html`
     <section class="state">
       <div class="now">
@@ -159,8 +160,8 @@ const Events = ({ machine, view }) => html`
 function Dialogs({ shown, machine, view, onClose }) {
   const path = /** @type {const} */ (`/vms/${part(machine.name)}`);
   const disks = machine.requirements.diskPaths
-    .map((disk) => view.volumeAt(disk))
-    .filter((volume) => volume?.madeWith === machine.name && volume.machines.length === 1)
+    .flatMap((disk) => view.volumeAt(disk) ?? [])
+    .filter((volume) => volume.madeWith === machine.name && volume.machines.length === 1)
     .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
   if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
   if (shown === "clone") return html`<${CloneDialog} machine=${machine} onClose=${onClose} />`;
@@ -205,7 +206,7 @@ function MachinePage({ name }) {
   const view = usePool();
   const session = useSession();
   useRequests();
-  const [dialog, setDialog] = useState(/** @type {string} */ (null));
+  const [dialog, setDialog] = useState(/** @type {string | null} */ (null));
   const machine = view.named("machines", name);
   // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
   // whole document again after each change of the pool.

@@ -23,7 +23,7 @@ const STATUSES = {
   busy: ["In progress", (machine) => machineStatus(machine).tone === "busy"],
   attention: ["Needs attention", needsAttention],
 };
-/** @type {Record<string, (machine: API.Machine) => string | number>} */
+/** @type {Record<string, ((machine: API.Machine) => string | number) | undefined>} */
 const ORDERS = {
   name: undefined,
   status: (machine) => machineStatus(machine).word,
@@ -51,7 +51,7 @@ function select(machines, { text, server, status, tagged }) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const test = STATUSES[status]?.[1];
   if (!words.length && !server && !tagged && !test) return machines;
-  /** @param {string} name @param {string} word */
+  /** @param {string | undefined} name @param {string} word */
   const has = (name, word) => name?.toLowerCase().includes(word);
   const finders = words.map(addressFinder);
   return machines.filter(
@@ -65,16 +65,17 @@ function select(machines, { text, server, status, tagged }) {
 
 /**
  * Runs an action on many machines. Each gets its own result, and eight requests are under way at once.
- * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} body
+ * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} [body]
  */
 async function actOnAll(machines, action, body) {
   const [waiting, reason] = [[...machines], presentReason()];
   /** @type {API.Machine[]} */
   const failed = [];
+  const send = (/** @type {API.Machine} */ machine) => withReason(reason, () => act(machine, action, body));
   await Promise.all(
     Array.from({ length: 8 }, async () => {
       for (let machine = waiting.pop(); machine; machine = waiting.pop())
-        if (await withReason(reason, () => act(machine, action, body))) failed.push(machine);
+        if (await send(machine)) failed.push(machine);
     }),
   );
   return failed;
@@ -82,8 +83,8 @@ async function actOnAll(machines, action, body) {
 
 /** @param {{ chosen: API.Machine[], onEnd: (failed: API.Machine[]) => void }} props */
 function BulkBar({ chosen, onEnd }) {
-  const [result, setResult] = useState(/** @type {string} */ (null));
-  /** @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} body */
+  const [result, setResult] = useState(/** @type {string | null} */ (null));
+  /** @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} [body] */
   const run = async (machines, action, body) => {
     setResult(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
     const failed = await actOnAll(machines, action, body);

@@ -16,7 +16,7 @@ import { Notes, networkOption, usable, useNetworks } from "../components/network
 import { GroupField, RepositoryField, ownerWish, usualGroup } from "../components/owner-fields.js";
 import { bound } from "../components/setting-fields.js";
 
-/** @typedef {Omit<API.ImportMachine, "package" | "networks"> & { mappings?: API.NetworkMapping[] }} Choices */
+/** @typedef {Omit<WithoutNull<API.ImportMachine>, "package" | "networks"> & { mappings?: API.NetworkMapping[] }} Choices */
 /** @typedef {{ values: Choices, change: (some: Choices) => void }} Editing */
 
 const TYPES = [["hvm", "HVM: any operating system"], ["pvh", "PVH: a modern Linux"]];
@@ -25,7 +25,7 @@ const TYPES = [["hvm", "HVM: any operating system"], ["pvh", "PVH: a modern Linu
 function Upload({ view }) {
   const [files, setFiles] = useState(/** @type {File[]} */ ([]));
   const [isBusy, setIsBusy] = useState(false);
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   // A disk image names its machine by the part before the dot. The rest avoids the names that other accounts have taken.
   const name = () => `${plainName(files[0].name).replace(/^[._-]+/, "").slice(0, 80) || "import"}.${crypto.randomUUID().slice(0, 8)}`;
   const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
@@ -73,8 +73,8 @@ export const Preview = ({ machine }) => html`
       ["Memory", size(machine.memoryMiB)],
       ["Virtual CPUs", machine.virtualCPUs],
       ["Type", machine.domainType.toUpperCase()],
-      ["Operating system", SYSTEMS[machine.os]],
-      ["Firmware", FIRMWARES[machine.firmware]],
+      ["Operating system", machine.os && SYSTEMS[machine.os]],
+      ["Firmware", machine.firmware && FIRMWARES[machine.firmware]],
       ["UUID", machine.uuid ?? "A new one"],
       ...machine.disks.map(({ device, source, sizeMiB, isCDROM }) => [
         `${isCDROM ? "CD" : "Disk"} ${device}`,
@@ -91,7 +91,7 @@ export const Preview = ({ machine }) => html`
  * @param {Editing & { file: API.Volume, machine?: API.Import }} props
  */
 export const PackageFields = ({ file, machine, values, change }) => html`
-  ${machine?.machines.length > 1 && html`
+  ${machine && machine.machines.length > 1 && html`
     <${Field}
       label="Machine"
       value=${values.machine ?? ""}
@@ -100,7 +100,7 @@ export const PackageFields = ({ file, machine, values, change }) => html`
       onChange=${(event) => change({ machine: event.target.value, name: undefined, mappings: undefined })}
     />
   `}
-  ${machine?.sizes.length > 0 && html`
+  ${machine && machine.sizes.length > 0 && html`
     <${Field}
       label="Size"
       options=${machine.sizes.map((one) => [one.name, `${one.name} (${size(one.memoryMiB)}, ${count(one.virtualCPUs, "virtual CPU")})`])}
@@ -167,7 +167,7 @@ export const packageWish = ({ name, machine, size: offer, domainType, format, gr
  * @param {API.Volume | undefined} file @param {Choices} choices
  */
 export function useTrial(file, choices) {
-  const body = { ...packageWish(choices), newIdentity: choices.newIdentity, package: file?.name, dryRun: true };
+  const body = file && { ...packageWish(choices), newIdentity: choices.newIdentity, package: file.name, dryRun: true };
   const version = JSON.stringify(body);
   const { value, problem } = useReading(
     async (signal) => file && { version, id: file.id, machine: await request("POST", "/imports", { body, signal }) },
@@ -176,7 +176,7 @@ export function useTrial(file, choices) {
   );
   const machine = file && value?.id === file.id ? value.machine : undefined;
   // Nobody imports a machine that the page has not shown.
-  return { machine, problem: file && problem, isShown: Boolean(machine) && value.version === version && !problem };
+  return { machine, problem: file && problem, isShown: Boolean(machine) && value?.version === version && !problem };
 }
 
 /** @param {{ file: API.Volume, onNotes: (notes?: string[]) => void, onClose: () => void }} props */
@@ -185,6 +185,7 @@ export function TemplateImportDialog({ file, onNotes, onClose }) {
   const change = (/** @type {Choices} */ some) => setValues((old) => ({ ...old, ...some }));
   const { machine, problem, isShown } = useTrial(file, values);
   const send = async () => {
+    if (!machine) return false;
     const body = { ...packageWish(values), name: machine.name, fromPackage: file.name };
     onNotes((await request("POST", "/templates", { body })).notes);
   };

@@ -15,6 +15,9 @@ import { Icon } from "../components/icon.js";
 import { Notes } from "../components/network-parts.js";
 import { GroupField, RepositoryField } from "../components/owner-fields.js";
 import { PlacementPicture } from "../components/picture.js";
+import {
+  BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
+} from "../components/setting-fields.js";
 import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
 import { NONE, USUAL, create } from "./new-requests.js";
 
@@ -31,7 +34,7 @@ const BLANK = { memoryMiB: 2048, virtualCPUs: 2, domainType: "hvm", firmware: "b
 const OF_SOURCE = Object.fromEntries([
   "memoryMiB", "virtualCPUs", "maximumMemoryMiB", "maximumVirtualCPUs", "diskMiB", "volume", "bootOrder", "firmware", "os", "hasCloudInit",
   "machine", "size", "format", "domainType", "mappings", "newIdentity", "start",
-].map((name) => [name, /** @type {undefined} */ (undefined)]));
+].map((name) => [name, undefined]));
 
 /** @param {string} [name] */
 const sample = (name) => `name = "${name || "new-machine"}"\ntype = "hvm"\nmemory = 1024\nvcpus = 1\nvnc = 1\n`;
@@ -156,10 +159,10 @@ function Fields({ way, origin, imported, view, values, change }) {
 /** @param {{ values: Values, change: (some: Values) => void }} props */
 function BackupFields({ values, change }) {
   const read = async () => (await getAll("/backup-plans", "plans", { consistency: "stale" })).documents.map(({ name }) => name);
-  const { value: plans } = useReading(read, "names of backup plans");
+  const plans = useReading(read, "names of backup plans").value ?? [];
   return html`
     <${Field} label="Tags" placeholder="env=prod, role=web" ...${bound(values, change, "tags")} />
-    ${plans?.length > 0 && html`
+    ${plans.length > 0 && html`
       <${Field} label="Backup plan" options=${[["", "Those that select the machine"], ...plans]} ...${bound(values, change, "backupPlan")} />
     `}
   `;
@@ -170,7 +173,7 @@ function Placement({ way, origin, values, view }) {
   const { memoryMiB, virtualCPUs, network, preferredServers } = values;
   const vif = way !== "import" && network && network !== NO_NETWORK ? `vif = [ "bridge=${network}" ]` : "";
   const sketch = `name = "new-machine"\ntype = "${origin.domainType}"\nmemory = ${memoryMiB}\nvcpus = ${virtualCPUs}\n${vif}\n`;
-  const body = { configuration: way === "config" ? values.text : sketch, preferredServers };
+  const body = { configuration: way === "config" ? (values.text ?? "") : sketch, preferredServers };
   const { value, problem } = useReading((signal) => request("POST", "/explain", { body, signal }), JSON.stringify(body), view.index);
   return html`
     <${Card} title="Where it would run">
@@ -201,7 +204,7 @@ function sourceOf(view, ways, draft) {
     : [...isos.map(({ name }) => [name, "storage", name, "Install by yourself"]), [NONE, "off", "No ISO file", "Boot from a disk"]];
   const drafted = draft.way === way ? draft.source : undefined;
   const listed = query.get(way) || drafted || choices[0]?.[0];
-  return { way, choices, source: way === "config" ? "text" : way === "import" ? query.get("package") : listed };
+  return { way, choices, source: way === "config" ? "text" : way === "import" ? (query.get("package") ?? "") : listed };
 }
 
 /** @param {{ view: PoolView, ways: Way[] }} props */
@@ -220,7 +223,7 @@ function Form({ view, ways }) {
   // The stream has neither the firmware nor the operating system.
   const read = async (/** @type {AbortSignal} */ signal) => template && get(`/templates/${part(source)}`, { consistency: "stale" }, signal);
   const { value: detail } = useReading(read, template?.id);
-  /** @type {Origin} */
+  /** @type {Origin | undefined} */
   const origin = {
     template: template && { ...template, ...(detail?.id === template.id && detail), diskMiB: template.disks[0]?.sizeMiB },
     iso: choices.some(([value]) => value === source) ? BLANK : undefined,

@@ -1,11 +1,12 @@
 // Turns the form for a new machine into requests.
 import { act } from "../base/actions.js";
 import { listOf } from "../base/addresses.js";
-import { Problem, part, request } from "../base/api.js";
+import { part, request } from "../base/api.js";
 import { followImport } from "../base/imports.js";
 import { arrival, now } from "../base/pool.js";
 import { NO_NETWORK, cloudInitWish, interfacesWish, keepNotes, networksWish } from "../components/guest-fields.js";
 import { hardwareWish } from "../components/hardware-fields.js";
+import { checkMaxima } from "./edit-requests.js";
 import { packageWish } from "./new-from-package.js";
 
 /** @typedef {"template" | "iso" | "import" | "config"} Way */
@@ -58,7 +59,7 @@ function describe(way, source, values) {
     ...limitsWish(values),
     memoryMiB: values.memoryMiB,
     virtualCPUs: values.virtualCPUs,
-    disks: volume === NONE ? undefined : volume ? [{ volume }] : diskMiB && [{ sizeMiB: diskMiB }],
+    disks: volume === NONE ? undefined : volume ? [{ volume }] : diskMiB ? [{ sizeMiB: diskMiB }] : undefined,
     repository: (!volume && values.repository) || undefined,
     networks: networksWish(values),
     interfaces: interfacesWish(values),
@@ -69,18 +70,17 @@ function describe(way, source, values) {
 
 /**
  * An import takes only some of the settings, so the others follow as changes. If the pool refuses one, the machine stays off.
- * @param {string} file @param {Values} values @param {API.Import} shown @param {(name: string) => void} open
+ * @param {string} file @param {Values} values @param {API.Import | undefined} shown @param {(name: string) => void} open
  */
 async function importMachine(file, values, shown, open) {
-  if (values.maximumMemoryMiB < values.memoryMiB || values.maximumVirtualCPUs < values.virtualCPUs)
-    throw new Problem({ title: "A maximum is below the size", detail: "Choose a higher maximum, or a smaller size." });
+  checkMaxima(values);
   const body = { ...packageWish(values), newIdentity: values.newIdentity, package: file };
   const made = await request("POST", "/imports", { body }).then(arrival);
   const path = /** @type {const} */ (`/vms/${part(made.name)}`);
   const settings = {
-    description: unless(values.description, shown.description),
-    memoryMiB: unless(values.memoryMiB, shown.memoryMiB),
-    virtualCPUs: unless(values.virtualCPUs, shown.virtualCPUs),
+    description: unless(values.description, shown?.description),
+    memoryMiB: unless(values.memoryMiB, shown?.memoryMiB),
+    virtualCPUs: unless(values.virtualCPUs, shown?.virtualCPUs),
     ...limitsWish(values),
     ...startWish(values),
   };
@@ -95,13 +95,14 @@ async function importMachine(file, values, shown, open) {
   if (machine) keepNotes({ machine, warnings: [], notes: [...refusals, ...made.notes] });
   // The task may have failed already. Its end then leads from the page of the machine back to the form.
   open(made.name);
-  const start = values.start && !refusals.length;
+  const start = Boolean(values.start) && !refusals.length;
   followImport({ machine: machine?.id, name: made.name, task: made.task, file, keepsFile: made.machines.length > 1, start });
 }
 
 /**
  * Creates the machine, and gives its name to `open`. `imported`: the machine of the dry run.
- * @param {Way} way @param {string} source @param {Values} values @param {API.Import} imported @param {(name: string) => void} open
+ * @param {Way} way @param {string} source @param {Values} values @param {API.Import | undefined} imported
+ * @param {(name: string) => void} open
  */
 export async function create(way, source, values, imported, open) {
   if (way === "import") return importMachine(source, values, imported, open);

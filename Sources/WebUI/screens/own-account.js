@@ -40,7 +40,7 @@ export function SecretDialog({ title, text, children, onClose }) {
 
 /** @param {{ account: API.Account, onClose: () => void }} props */
 function TokenDialog({ account, onClose }) {
-  const [text, setText] = useState(/** @type {string} */ (null));
+  const [text, setText] = useState(/** @type {string | null} */ (null));
   if (text)
     return html`
       <${SecretDialog} title="Your new token" text=${text} onClose=${onClose}>
@@ -139,7 +139,7 @@ export function OwnAccount({ accounts, again, run, blockedReason }) {
   // The session has the account as it was at the login.
   const present = accounts.find((entry) => entry.isYours) ?? account;
   const path = /** @type {const} */ (`/accounts/${part(account.name)}`);
-  const [dialog, setDialog] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {"password" | "token" | null} */ (null));
   const [round, setRound] = useState(0);
   const { value } = useReading(async () => (await getAll(`${path}/tokens`, "tokens")).documents, round);
   const close = () => {

@@ -10,11 +10,12 @@ import { AdviceCard, UrgentAlerts, useAlerts } from "../components/alert-list.js
 import { Button, Card, Empty, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Icon } from "../components/icon.js";
 import { MachineStatus, attemptOn } from "../components/machine-parts.js";
+import { Table } from "../components/table.js";
 
 const MOST_MACHINES = 25;
 
 /** @param {{ word: string, used: number, limit?: number, write: (amount: number) => string }} props */
-const Limit = ({ word, used, limit, write }) => html`
+const Limit = ({ word, used, limit = 0, write }) => html`
   <div class=${limit && used >= limit ? "reached" : ""}>
     <dt>${word}</dt>
     <dd>
@@ -43,24 +44,23 @@ function Quotas({ view }) {
   `);
 }
 
-/** @param {{ machine: API.Machine, canAct: boolean }} props */
-function OwnMachine({ machine, canAct }) {
-  const { name, requirements, addresses } = machine;
-  const action = canAct && mainAction(machine);
-  const facts = [size(requirements.memoryMiB), count(requirements.virtualCPUs, "CPU"), addresses?.[0]];
-  return html`
-    <li>
-      <div>
-        <b><a href=${`/ui/vms/${part(name)}`}>${name}</a></b>
-        <span>${facts.filter(Boolean).join(" · ")}</span>
-      </div>
-      <span><${MachineStatus} machine=${machine} /></span>
-      ${action && html`
-        <${Button} kind="small" aria-label=${`${ACTIONS[action].word} ${name}`} onClick=${() => attemptOn(machine, action)}>
-          ${ACTIONS[action].word}
-        <//>
-      `}
-    </li>
+/** @type {Column<API.Machine>[]} */
+const COLUMNS = [
+  {
+    id: "name", title: "Name", sort: false, value: ({ name }) => name, link: ({ name }) => `/ui/vms/${part(name)}`,
+    note: ({ requirements }) => `${size(requirements.memoryMiB)} · ${count(requirements.virtualCPUs, "CPU")}`,
+  },
+  { id: "status", title: "Status", draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  { title: "Address", draw: ({ addresses }) => addresses?.[0] },
+];
+
+/** @param {API.Machine} machine */
+function drawAction(machine) {
+  const action = mainAction(machine);
+  return action && html`
+    <${Button} kind="small" aria-label=${`${ACTIONS[action].word} ${machine.name}`} onClick=${() => attemptOn(machine, action)}>
+      ${ACTIONS[action].word}
+    <//>
   `;
 }
 
@@ -79,9 +79,7 @@ export function OwnMachinesScreen() {
       <${Card}
         title=${view.isComplete ? count(machines.length, "machine") : "Machines"}
         actions=${html`<a class="more" href="/ui/vms">Show all</a>`}>
-        <ul class="devices own-machines">
-          ${machines.slice(0, MOST_MACHINES).map((one) => html`<${OwnMachine} key=${one.id} machine=${one} canAct=${canAct} />`)}
-        </ul>
+        <${Table} label="Your machines" items=${machines.slice(0, MOST_MACHINES)} columns=${COLUMNS} actions=${canAct && drawAction} />
         ${!machines.length && (view.isComplete ? html`
           <${Empty} icon="machines" title="No machines yet">The machines of your groups appear here too.<//>
         ` : html`<div class="skeleton"></div>`)}

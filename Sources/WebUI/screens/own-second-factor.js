@@ -18,7 +18,7 @@ const PasswordField = () => html`
 /** @param {{ account: API.Account, onClose: () => void }} props */
 function SetupDialog({ account, onClose }) {
   const [secret] = useState(makeSecret);
-  const [codes, setCodes] = useState(/** @type {string[]} */ (null));
+  const [codes, setCodes] = useState(/** @type {string[] | null} */ (null));
   const submit = async (/** @type {Form} */ form) => {
     const oldCode = form.has("old") ? readCode(form.get("old")) : undefined;
     const body = { password: form.get("password"), secret, code: readCode(form.get("code")), oldCode };
@@ -48,7 +48,7 @@ function SetupDialog({ account, onClose }) {
 /** @param {{ account: API.Account, isRequired: boolean, canAct: boolean, again: () => void }} props */
 export function SecondFactorCard({ account, isRequired, canAct, again }) {
   // The dialog keeps the account that it was opened for, because the pool changes that while the recovery codes are shown.
-  const [setup, setSetup] = useState(/** @type {API.Account} */ (null));
+  const [setup, setSetup] = useState(/** @type {API.Account | null} */ (null));
   const [isRemoving, setIsRemoving] = useState(false);
   const close = () => {
     setSetup(null);

@@ -178,14 +178,14 @@ const ACCOUNT_COLUMNS = [
 
 /** @param {{ accounts: API.Account[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Accounts({ accounts, isAdministrator, again, run }) {
-  const [dialog, setDialog] = useState(/** @type {{ kind: "edit" | "password", account?: API.Account }} */ (null));
+  const [dialog, setDialog] = useState(/** @type {{ kind: "edit" | "password", account?: API.Account } | null} */ (null));
   const close = () => {
     setDialog(null);
     again();
   };
   const removeSecondFactor = (/** @type {API.Account} */ account) =>
     request("POST", `/accounts/${part(account.name)}/second-factor/remove`, { body: {} }).then(again);
-  /** @param {API.Account} account @returns {MenuItem[]} */
+  /** @param {API.Account} account @returns {MenuItems} */
   const menu = (account) => [
     ["Role and groups", "edit", () => setDialog({ kind: "edit", account })],
     ["Reset password", "lock", () => setDialog({ kind: "password", account })],
@@ -243,8 +243,8 @@ const GROUP_COLUMNS = [
 
 /** @param {{ groups: API.Group[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Groups({ groups, isAdministrator, again, run }) {
-  const [dialog, setDialog] = useState(/** @type {{ group?: API.Group }} */ (null));
-  /** @param {API.Group} group @returns {MenuItem[]} */
+  const [dialog, setDialog] = useState(/** @type {{ group?: API.Group } | null} */ (null));
+  /** @param {API.Group} group @returns {MenuItems} */
   const menu = (group) => [
     ["Change", "edit", () => setDialog({ group })],
     item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
@@ -283,7 +283,7 @@ function Groups({ groups, isAdministrator, again, run }) {
 export function PeopleScreen() {
   const view = usePool();
   const session = useSession();
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const [round, setRound] = useState(0);
   const again = () => setRound((number) => number + 1);
   const run = (/** @type {Promise<unknown>} */ promise) =>

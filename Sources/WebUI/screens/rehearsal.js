@@ -47,8 +47,8 @@ function poolAt({ rehearsal, servers, machines }, at) {
   /** @type {Map<string, Look>} */
   const looks = new Map();
   for (const step of rehearsal.steps.filter((step) => step.milliseconds <= at)) {
-    for (const name of step.machines.filter((name) => byName.has(name)))
-      byName.set(name, { ...byName.get(name), server: step.server, status: MACHINE_AFTER[step.kind] });
+    for (const machine of step.machines.flatMap((name) => byName.get(name) ?? []))
+      byName.set(machine.name, { ...machine, server: step.server, status: MACHINE_AFTER[step.kind] });
     for (const name of step.server ? [step.server] : servers.map((server) => server.name)) {
       if (looks.get(name) === SERVER_AFTER["power-off"]) continue;
       if (step.kind === "network-back") looks.delete(name);
@@ -68,7 +68,7 @@ function poolAt({ rehearsal, servers, machines }, at) {
 /** @param {{ played: Played }} props */
 function Player({ played }) {
   const { rehearsal, servers } = played;
-  const end = rehearsal.steps.at(-1).milliseconds;
+  const end = rehearsal.steps.at(-1)?.milliseconds ?? 0;
   const isStill = matchMedia("(prefers-reduced-motion: reduce)").matches;
   const [at, setAt] = useState(isStill ? end : 0);
   const [isPlaying, setIsPlaying] = useState(!isStill);

@@ -145,8 +145,8 @@ function Hardware({ server }) {
 export function ServerScreen({ name }) {
   const view = usePool();
   const session = useSession();
-  const [dialog, setDialog] = useState(/** @type {string} */ (null));
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [dialog, setDialog] = useState(/** @type {string | null} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const server = view.named("servers", name);
   if (!server)
     return html`
@@ -195,7 +195,7 @@ export function ServerScreen({ name }) {
           label="More actions"
           items=${[
             ["Rename", "edit", () => setDialog("rename")],
-            server.lease?.protectedMachines > 0 && menuItem("fence", () => setDialog("fence")),
+            Boolean(server.lease?.protectedMachines) && menuItem("fence", () => setDialog("fence")),
             server.isReachable && menuItem("reboot-servers", () => setDialog("reboot")),
             !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),

@@ -151,7 +151,7 @@ const RULE_COLUMNS = [
 /** @param {{ view: PoolView, canAct: boolean }} props */
 function Rules({ view, canAct }) {
   const [isCreating, setIsCreating] = useState(false);
-  const [edited, setEdited] = useState(/** @type {API.Rule} */ (null));
+  const [edited, setEdited] = useState(/** @type {API.Rule | null} */ (null));
   const rules = view.list("rules");
   return html`
     <${Card}

@@ -103,8 +103,8 @@ const TOKEN_COLUMNS = [
 
 /** @param {{ canAct: boolean, index: number }} props */
 function JoinTokens({ canAct, index }) {
-  const [secret, setSecret] = useState(/** @type {string} */ (null));
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [secret, setSecret] = useState(/** @type {string | null} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   const { value } = useReading(
     async () => (await getAll("/tokens", "tokens", { consistency: "stale" })).documents,
     "tokens",
@@ -198,7 +198,7 @@ export function SettingsScreen() {
               ["Voters now", view.list("servers").filter((server) => server.isVoter).map((server) => server.name).join(", ")],
               ["A silent voter is replaced after", duration(settings.voterReplacementSeconds * 1000)],
               ["User disk paths", settings.allowedDiskPaths?.join(", ") || "None"],
-              ["Pool", html`<code>${view.pool.id}</code>`],
+              ["Pool", html`<code>${view.pool?.id}</code>`],
             ]}
           />
         <//>

@@ -101,7 +101,7 @@ function DeleteDialog({ volume, onClose }) {
       action="delete-volume"
       names=${[volume.name]}
       onClose=${onClose}
-      onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${part(volume.task)}`)}>
+      onSubmit=${() => request("DELETE", isComplete || !volume.task ? `/volumes/${part(volume.name)}` : `/tasks/${part(volume.task)}`)}>
       <p>${isComplete ? "Its data stays in the bin for a day." : "It is not complete. This stops its task, and deletes what is there."}</p>
     <//>
   `;
@@ -114,11 +114,11 @@ function DeleteDialog({ volume, onClose }) {
  * has used.
  * @param {Unpacking} unpacking @param {Form} form
  */
-async function makeDisks({ file, made }, form) {
+async function makeDisks({ file, made = new Set() }, form) {
   const [name, isRaw] = [form.get("name"), form.has("raw")];
   // The server explains why a file without any disk image is refused.
   /** @type {Partial<API.PackageMember>[]} */
-  const images = file.contents.members.length ? file.contents.members : [{}];
+  const images = file.contents?.members.length ? file.contents.members : [{}];
   for (const [index, image] of images.entries()) {
     if (made.has(index)) continue;
     const own = index ? `${name}-${index + 1}` : name;
@@ -140,9 +140,9 @@ const PACKAGE_COLUMNS = [
  * @param {{ view: PoolView, canAct: boolean }} props
  */
 function Packages({ view, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {Unpacking} */ (null));
-  const [notes, setNotes] = useState(/** @type {string[]} */ (null));
-  const [original, setOriginal] = useState(/** @type {API.Volume} */ (null));
+  const [dialog, setDialog] = useState(/** @type {Unpacking | null} */ (null));
+  const [notes, setNotes] = useState(/** @type {string[] | null} */ (null));
+  const [original, setOriginal] = useState(/** @type {API.Volume | null} */ (null));
   const files = view.list("volumes").filter((volume) => volume.kind === "package");
   if (!files.length) return null;
   return html`
@@ -180,7 +180,7 @@ function Packages({ view, canAct }) {
         <${Field} label="Name" name="name" value=${`${dialog.file.name}-disk`} required data-focus />
         <${GroupField} value=${dialog.file.group} />
         <${RepositoryField} />
-        ${dialog.file.contents.members.some((image) => image.unrecognised) && html`
+        ${dialog.file.contents?.members.some((image) => image.unrecognised) && html`
           <${Check} name="raw" label="Use it as raw data" help="It has no known and complete partition table or file system." />
         `}
       <//>
@@ -223,12 +223,12 @@ const VOLUME_COLUMNS = [
 function Volumes({ view, kind, canAct, canApprove, run }) {
   const mayBackUp = mayAct(useSession(), "administrator");
   /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
-  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean, isSaving?: boolean }} */ (null));
-  const [begun, setBegun] = useState(/** @type {number} */ (null));
+  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean, isSaving?: boolean } | null} */ (null));
+  const [begun, setBegun] = useState(/** @type {number | null} */ (null));
   const volumes = view
     .list("volumes")
     .filter((volume) => (kind === "disk" ? volume.kind.includes("disk") : volume.kind === kind));
-  /** @param {API.Volume} volume @returns {MenuItem[]} */
+  /** @param {API.Volume} volume @returns {MenuItems} */
   const menu = (volume) => [
     canApprove &&
       kind !== "disk" &&
@@ -283,16 +283,16 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       ${dialog?.isUpload && html`
         <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => setDialog(null)} />
       `}
-      ${dialog?.isDeleting && html`
+      ${dialog?.isDeleting && dialog.volume && html`
         <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => setDialog(null)} />
       `}
-      ${dialog?.isChanging && html`
+      ${dialog?.isChanging && dialog.volume && html`
         <${FormDialog}
           title=${`Change ${dialog.volume.name}`}
           action="Save"
           onClose=${() => setDialog(null)}
           onSubmit=${(form) =>
-            request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
+            dialog.volume && request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
               body: { name: form.get("name"), group: ifChanged(form.get("group") || undefined, dialog.volume.group) },
             })
           }>
@@ -339,9 +339,9 @@ const TEMPLATE_COLUMNS = [
 
 /** @param {{ view: PoolView, canAct: boolean, canApprove: boolean, run: Run }} props */
 function Templates({ view, canAct, canApprove, run }) {
-  const [dialog, setDialog] = useState(/** @type {string} */ (null));
+  const [dialog, setDialog] = useState(/** @type {string | null} */ (null));
   // The stream has only a part of the settings.
-  const [edited, setEdited] = useState(/** @type {API.Template} */ (null));
+  const [edited, setEdited] = useState(/** @type {API.Template | null} */ (null));
   const templates = view.list("templates");
   /** @param {API.Template} template */
   const remove = ({ name }) => {
@@ -477,7 +477,7 @@ function Repositories({ view, canApprove }) {
 export function StorageScreen() {
   const view = usePool();
   const session = useSession();
-  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
   if (!session.features.includes("storage"))
     return html`
       <${Heading} title="Storage" />

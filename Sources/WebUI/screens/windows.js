@@ -37,11 +37,13 @@ function useObstacle(name) {
 
 /** The keyboard of a phone covers the lower part of the window. Returns the height of the rest. */
 function useVisibleHeight() {
-  const [height, setHeight] = useState(/** @type {number} */ (undefined));
+  const [height, setHeight] = useState(/** @type {number | undefined} */ (undefined));
   useEffect(() => {
-    const measure = () => setHeight(Math.round(visualViewport.height * visualViewport.scale));
-    visualViewport.addEventListener("resize", measure);
-    return () => visualViewport.removeEventListener("resize", measure);
+    const viewport = window.visualViewport;
+    if (!viewport) return undefined;
+    const measure = () => setHeight(Math.round(viewport.height * viewport.scale));
+    viewport.addEventListener("resize", measure);
+    return () => viewport.removeEventListener("resize", measure);
   }, []);
   return height;
 }
@@ -78,7 +80,7 @@ function Frame({ name, kind, state, place, keyboard, focus, children }) {
   const machine = mayAct(useSession(), "user") && !view.isPast ? view.named("machines", name) : undefined;
   const obstacle = useObstacle(name);
   const height = useVisibleHeight();
-  const [dialog, setDialog] = useState(/** @type {string} */ (null));
+  const [dialog, setDialog] = useState(/** @type {string | null} */ (null));
   const [hasKeyboard, setHasKeyboard] = useState(false);
   const [isRefused, setIsRefused] = useState(false);
   useEffect(() => {
@@ -96,12 +98,12 @@ function Frame({ name, kind, state, place, keyboard, focus, children }) {
     if (own) go(page);
   };
   const other = kind === "console" ? "display" : "console";
-  /** @type {MenuItem[]} */
+  /** @type {MenuItems} */
   const more = [
     window.innerWidth <= 760 && !isDead && ["Type a text", "edit", () => setDialog("text")],
     [`Show the ${other}`, other, () => go(`${page}/${other}${location.search}`, { isReplacing: true })],
     kind === "console" && ["Show the log", "history", () => window.open(`/v1/vms/${part(name)}/console/log`)],
-    document.fullscreenEnabled && ["Full screen", "larger", () => place.current.requestFullscreen().then(focus)],
+    document.fullscreenEnabled && ["Full screen", "larger", () => place.current?.requestFullscreen().then(focus)],
     !isOwn && ["Open in its own window", "window", openOwn],
   ];
   const press = (/** @type {string} */ keys) => {
@@ -152,7 +154,7 @@ function Frame({ name, kind, state, place, keyboard, focus, children }) {
 
 /**
  * The page of the machine gets the last picture, so that it needs no look of its own.
- * @param {Session} session @param {string} name @param {import("../base/screen-pictures.js").Sight} [sight]
+ * @param {OpenSession} session @param {string} name @param {import("../base/screen-pictures.js").Sight} [sight]
  */
 function leavePicture(session, name, sight) {
   // After a log-out the pool is empty.
@@ -171,7 +173,7 @@ export function ConsoleScreen({ name }) {
   /** @type {Ref<WebSocket>} */
   const socket = useRef();
   const session = useSession();
-  const [terminal, setTerminal] = useState(/** @type {import("../parts/xterm.js").Terminal} */ (null));
+  const [terminal, setTerminal] = useState(/** @type {import("../parts/xterm.js").Terminal | null} */ (null));
   const [state, setState] = useState("Connecting …");
   const isPossible = !useObstacle(name);
   const moveCount = useMoves();
@@ -183,7 +185,7 @@ export function ConsoleScreen({ name }) {
     /** @type {{ isOpen: boolean, terminal?: typeof terminal, observer?: ResizeObserver }} */
     const own = { isOpen: true };
     import("../parts/xterm.js").then(async ({ Terminal, FitAddon, WebLinksAddon }) => {
-      if (!own.isOpen) return;
+      if (!own.isOpen || !place.current) return;
       own.terminal = new Terminal({
         fontSize: window.innerWidth > 760 ? 14 : 12,
         fontFamily: "ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace",
@@ -208,7 +210,7 @@ export function ConsoleScreen({ name }) {
     });
     return () => {
       own.isOpen = false;
-      if (socket.current?.readyState === WebSocket.OPEN) leavePicture(session, name, sightOfText(textOf(own.terminal)));
+      if (own.terminal && socket.current?.readyState === WebSocket.OPEN) leavePicture(session, name, sightOfText(textOf(own.terminal)));
       own.observer?.disconnect();
       own.terminal?.dispose();
       release();
@@ -233,10 +235,10 @@ export function ConsoleScreen({ name }) {
     connect();
     return () => {
       clearTimeout(timer);
-      Object.assign(socket.current, { onclose: null, onmessage: null }).close();
+      if (socket.current) Object.assign(socket.current, { onclose: null, onmessage: null }).close();
     };
   }, [terminal, isPossible, moveCount]);
-  const keyboard = terminalKeyboard(send, () => terminal?.modes.applicationCursorKeysMode);
+  const keyboard = terminalKeyboard(send, () => Boolean(terminal?.modes.applicationCursorKeysMode));
   return html`<${Frame} name=${name} kind="console" state=${state} place=${place} keyboard=${keyboard} focus=${() => terminal?.focus()} />`;
 }
 
@@ -255,6 +257,7 @@ export function DisplayScreen({ name }) {
     if (!isPossible) return undefined;
     let [isOpen, timer] = [true, 0];
     const element = place.current;
+    if (!element) return undefined;
     const connect = async () => {
       const { default: RFB } = await import("../parts/novnc.js");
       if (!isOpen) return;

@@ -18,10 +18,9 @@ declare module "*/parts/preact.js" {
   export function createContext<Value>(value: Value): Context<Value>;
   export function useContext<Value>(context: Context<Value>): Value;
 
-  /** A state that begins with null would have the type `any`. It gets `unknown` instead, until a cast of the null names its type. */
-  type Known<Value> = 0 extends 1 & Value ? unknown : Value;
-  export function useState<Value>(first: Value | (() => Value)): State<Known<Value>>;
-  export function useRef<Value>(first?: Value): Ref<Value>;
+  export function useState<Value>(first: Value | (() => Value)): State<Value>;
+  export function useRef<Value>(first: Value): { current: Value };
+  export function useRef<Value>(): Ref<Value>;
   export function useMemo<Value>(compute: () => Value, inputs: unknown[]): Value;
   export function useEffect(effect: () => void | (() => unknown), inputs: unknown[]): void;
   export function useLayoutEffect(effect: () => void | (() => unknown), inputs: unknown[]): void;
@@ -69,6 +68,7 @@ declare module "*/parts/qrcode.js" {
 
 interface Array<T> {
   toReversed(): T[];
+  filter(test: BooleanConstructor): Exclude<T, false | "" | 0 | null | undefined>[];
 }
 interface MapConstructor {
   groupBy<Key, Item>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]>;

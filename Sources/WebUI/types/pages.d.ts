@@ -3,7 +3,8 @@
 /** Anything that Preact can show. */
 type Drawing = {} | null | undefined;
 type State<Value> = [Value, (next: Value | ((old: Value) => Value)) => void];
-type Ref<Value> = { current: Value };
+/** Preact sets the reference of an element to null when the element goes. */
+type Ref<Value> = { current: Value | null | undefined };
 /** An event whose target is an element of this kind. */
 type On<Kind extends Event, Target = HTMLElement> = Kind & { target: Target; currentTarget: HTMLElement };
 /** The fields of a form that has no field for a file. */
@@ -18,6 +19,7 @@ type MachineAction = Action & API.Machine["operations"][number];
 type MachineState = Pick<API.Machine, "status" | "blockedReason" | "unmanagedDomains" | "waitsForDisks">;
 type ActionBody = API.StopMachine | API.MigrateMachine;
 type Session = API.BrowserSession & { hasEnded?: boolean };
+type OpenSession = Session & { account: API.Account };
 
 // Requests
 
@@ -27,6 +29,8 @@ type Part<M extends Method, P extends Path<M>, Name extends string> = API.Operat
 type Query<M extends Method, P extends Path<M>> = Part<M, P, "query">;
 type RequestBody<M extends Method, P extends Path<M>> = Part<M, P, "body">;
 type Answer<M extends Method, P extends Path<M>> = Part<M, P, "answer">;
+/** The pool takes null for an absent field of a request. Forms never hold it. */
+type WithoutNull<Fields> = { [Name in keyof Fields]: Exclude<Fields[Name], null> };
 /** The names of the lists in an answer. */
 type ListName<Page> = { [Name in keyof Page]-?: Page[Name] extends unknown[] ? Name : never }[keyof Page];
 
@@ -58,7 +62,9 @@ type Change = { [K in Kind]?: Documents[K][] } & {
 };
 type ConnectionState = "loading" | "connected" | "lost" | "signed-out";
 type FeedMessage = { state?: ConnectionState; change?: Change };
-type FeedCommand = { command: "start" | "join" | "stop" | "leave" | "reconnect"; features?: Session["features"]; known?: KnownDocuments };
+type FeedCommand =
+  | { command: "start" | "join"; features: Session["features"]; known?: KnownDocuments }
+  | { command: "stop" | "leave" | "reconnect" };
 
 // Parts of screens
 
@@ -69,7 +75,9 @@ type Run = (sent: Promise<unknown>) => Promise<void>;
 /** A status as people see it. */
 type Look = { word: string; symbol: string; tone: string };
 /** An entry of a menu: word, icon, action, kind, explanation. */
-type MenuItem = [string, string, () => unknown, string?, string?];
+type MenuItem = [string, string | undefined, () => unknown, string?, string?];
+/** A menu leaves out the entries whose condition has failed. */
+type MenuItems = Array<MenuItem | false | "" | undefined>;
 /** A column of a `Table`. It needs one of `value`, `status` and `draw`. A cell without content shows a dash. */
 type Column<Item> = {
   /** The column `name` stands out. */

@@ -68,7 +68,7 @@ def test_new_objects_get_the_chosen_group(small_pool, tmp_path):
         dialog.get_by_role("button", name=button, exact=True).click()
         expect(dialog).to_be_hidden()
 
-    choose(page, "Actions for old", "Adopt its content")
+    choose(page, "Actions for old", "Adopt content")
     submit("Adopt")
     assert shown("vm", "found")["group"] == "lab"
     eventually(lambda: "ready" in pool.run("disk", "ls", "--vm", "found").lower())
@@ -79,7 +79,7 @@ def test_new_objects_get_the_chosen_group(small_pool, tmp_path):
     dialog.get_by_label("Name of the template").fill("model")
     submit("Create")
     assert shown("template", "model")["group"] == "lab"
-    expect(page.locator("li, [role=row], tr").filter(has_text="model").get_by_text("not approved")).to_be_visible()
+    expect(page.get_by_role("row").filter(has_text="model").get_by_text("not approved")).to_be_visible()
 
     page.get_by_role("button", name="Upload", exact=True).click()
     dialog.locator("input[type=file]").set_input_files(folder / "System.img")

@@ -136,7 +136,7 @@ def test_a_user_lands_on_his_machines_and_his_quota(browser, pool):
     page.get_by_role("button", name="Start studio01").click()
 
     expect(page.locator(".quota")).to_contain_text("256 MiB of 1 GiB")
-    expect(page.locator(".own-machines li")).to_have_count(1)
+    expect(page.get_by_role("table", name="Your machines").locator(".rows-body [role=row]")).to_have_count(1)
     assert not findings(page)
     screen.check()
     context.close()
