@@ -8,7 +8,7 @@ document.addEventListener("pointerover", (/** @type {On<PointerEvent>} */ event)
   titled?.removeAttribute("title");
   titled = undefined;
   const target = /** @type {HTMLElement | null} */ (event.target);
-  for (let element = target; element && !element.title; element = element.parentElement) {
+  for (let element = target; element && !element.title; element = element?.parentElement ?? null) {
     if (getComputedStyle(element).textOverflow !== "ellipsis" || element.scrollWidth <= element.clientWidth) continue;
     if (element.closest("[title]")) return;
     titled = element;

@@ -80,7 +80,9 @@ export const ACTIONS = table({
   "delete-template": deletion("template", "The template is deleted together with its disks."),
   "delete-backup": deletion("backup", "Nobody can restore it afterwards."),
   "delete-plan": deletion("plan", "Its machines get no further backups from it. Its backups stay until somebody deletes them."),
-  "turn-off-plan": { word: "Disable", noun: "plan", icon: "off", danger: DISRUPTIVE, warning: "Its machines get no further backups from it." },
+  "turn-off-plan": {
+    word: "Disable", noun: "plan", icon: "off", danger: DISRUPTIVE, warning: "Its machines get no further backups from it.",
+  },
   "remove-target": deletion("target", "The backups stay, but the pool deletes its copy of the key. Without the recovery sheet, they are lost.", "Remove"),
   "remove-repository": deletion("repository", "The pool forgets its disks. The files stay, and you can add it again.", "Remove"),
   "replace-authority": {

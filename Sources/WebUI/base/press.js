@@ -6,7 +6,8 @@ const TIMEOUT = 15_000;
 
 /** @param {string} name @param {string} [card] the title of the card that has the button */
 function buttonNamed(name, card) {
-  const buttons = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("main :is(.button, .icon-button, [role=menuitem]):enabled"));
+  const buttons =
+    /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("main :is(.button, .icon-button, [role=menuitem]):enabled"));
   return [...buttons].find((button) =>
     (button.getAttribute("aria-label") ?? button.innerText.trim().split("\n")[0]) === name &&
     (!card || button.closest(".card")?.querySelector("h2")?.textContent === card));
@@ -34,6 +35,7 @@ export function pressAt(page, names, { card, isImmediate }) {
     setTimeout(step, STEP);
   };
   // People who do something else meanwhile must not get a dialog.
-  for (const type of ["keydown", "pointerdown"]) document.addEventListener(type, () => stop.abort(), { capture: true, signal: stop.signal });
+  for (const type of ["keydown", "pointerdown"])
+    document.addEventListener(type, () => stop.abort(), { capture: true, signal: stop.signal });
   setTimeout(step, STEP);
 }

@@ -41,7 +41,8 @@ export function failureVerdict(room, view) {
     { word: "not protected", tone: "warn", amount: unprotectedMachines },
   ];
   const no = { portions, tone: "bad", word: "No" };
-  if (view.census.count((machine) => Boolean(machine.waitsForDisks))) return { tone: "bad", word: "No", note: "Machines wait for their disks" };
+  if (view.census.count((machine) => Boolean(machine.waitsForDisks)))
+    return { tone: "bad", word: "No", note: "Machines wait for their disks" };
   if (!room.keepsMajority) return { ...no, note: "Too few servers would remain" };
   if (!room.hasRoom) return { ...no, note: "The other servers lack room" };
   if (!room.mayFail) return { ...no, note: "The storage for a failover has a fault" };

@@ -51,6 +51,9 @@ const SUBJECT_PAGES = {
   "web-certificate": "/ui/settings",
   address: "/ui/settings",
   authority: "/ui/settings",
+  address: "/ui/settings",
+  backups: "/ui/backups",
+  "backup-plans": "/ui/backups?tab=plans",
   "restore-tests": "/ui/backups",
 };
 
@@ -154,7 +157,12 @@ function MuteDialog({ alert, onClose }) {
   return html`
     <${FormDialog} title="Mute the alert" action="Mute" onClose=${onClose} onSubmit=${submit}>
       <p>${alert.message}</p>
-      <${Field} label="Duration" name="time" options=${MUTE_TIMES} help="The alert is muted for everybody. It stays in the list of alerts." />
+      <${Field}
+        label="Duration"
+        name="time"
+        options=${MUTE_TIMES}
+        help="The alert is muted for everybody. It stays in the list of alerts."
+      />
       <${Field} label="Reason" name="reason" required data-focus />
     <//>
   `;
@@ -182,7 +190,8 @@ function AlertActions({ alert, mayHandle }) {
   const [{ Dialog, Step, problem }, setState] = useState(/** @type {{ Dialog?: Function, Step?: Function, problem?: Problem }} */ ({}));
   const { object, remedy, acknowledged, muted } = alert;
   const server = object?.kind === "server" ? view.named("servers", object.name) : undefined;
-  const step = server && alert.subject === `server/${server.id}` && mayAct(session, "manager") && !view.blockedReason && stepFor(server, view);
+  const step =
+    server && alert.subject === `server/${server.id}` && mayAct(session, "manager") && !view.blockedReason && stepFor(server, view);
   const page = object ? OBJECT_PAGES[object.kind]?.(part(object.name)) : SUBJECT_PAGES[alert.subject.split("/")[0]];
   const reset = () => request("POST", `/alerts/${part(alert.id)}/reset`).catch((refusal) => setState({ problem: refusal }));
   return html`
@@ -215,7 +224,9 @@ function AlertRow({ alert, mayHandle, hasPast }) {
         <b>${alert.message}</b>
         ${!endedAt && alert.remedy?.text && html`<p class="note">${alert.remedy.text}</p>`}
         <${Affected} alert=${alert} />
-        ${acknowledged && html`<p>Acknowledged by ${principalName(acknowledged.by)} (${moment(acknowledged.at)}) ${acknowledged.reason}</p>`}
+        ${acknowledged && html`
+          <p>Acknowledged by ${principalName(acknowledged.by)} (${moment(acknowledged.at)}) ${acknowledged.reason}</p>
+        `}
         ${muted && html`<p>Muted by ${principalName(muted.by)} (until ${moment(muted.until ?? muted.at)}) ${muted.reason}</p>`}
         ${(endedAt || alert.severity !== "advice") && html`
           <small>

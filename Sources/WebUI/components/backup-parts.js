@@ -59,7 +59,8 @@ export function BackupTasks({ view, target }) {
   const failed = tasks[0]?.status === "failed" && tasks[0].id !== dismissed ? tasks[0] : undefined;
   const open = tasks.filter(isOpen).slice(0, 8);
   /** @param {API.Task} task */
-  const cancel = ({ id, kind, target }) => attempt("cancel-task", [`“${taskWord(kind)} ${target}”`], () => request("DELETE", `/tasks/${part(id)}`));
+  const cancel = ({ id, kind, target }) =>
+    attempt("cancel-task", [`“${taskWord(kind)} ${target}”`], () => request("DELETE", `/tasks/${part(id)}`));
   return html`
     <${ProblemBox}
       title=${failed && `${taskWord(failed.kind)} ${failed.target}: failed`}
@@ -165,7 +166,14 @@ function TestDialog({ backup, onBegun, onClose }) {
     <${FormDialog} title=${`Test a backup of ${backup.vm}`} action="Test" onClose=${onClose} onSubmit=${submit}>
       <p>The pool restores a copy, starts it without a network, and deletes it again. The test passes when qemu-ga answers, or when the console shows a text.</p>
       <${Field} label="Text on the console" name="text" data-focus help="Optional. By default that of the machine's plan, or login:" />
-      <${Field} label="Timeout in seconds" name="seconds" type="number" min="1" max="3600" help="Optional. By default that of the machine's plan, or 300." />
+      <${Field}
+        label="Timeout in seconds"
+        name="seconds"
+        type="number"
+        min="1"
+        max="3600"
+        help="Optional. By default that of the machine's plan, or 300."
+      />
       <${RepositoryField} standard="The former one" />
       ${box}
     <//>
@@ -259,7 +267,9 @@ export function BackupList({ view, vm }) {
         columns=${COLUMNS.filter(({ id }) => (id !== "name" || !vm) && (id !== "target" || hasTargets))}
         keyOf=${({ target, id }) => `${target} ${id}`}
         textOf=${(backup) => [backup.name, backup.vm, backup.plan, backup.id.slice(0, 8)].join(" ")}
-        actions=${(backup) => html`<${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} isHidden=${!canAct} />`}
+        actions=${(backup) => html`
+          <${Menu} label=${`Actions for backup ${backup.id.slice(0, 8)}`} items=${menu(backup)} isHidden=${!canAct} />
+        `}
       />
       ${dialog?.Shown && html`
         <${dialog.Shown}

@@ -22,7 +22,12 @@ const isRepetition = (event, last) => event.index === last?.index && event.kind 
 const COLUMNS = [
   {
     title: "Event", note: ({ reason }) => reason && `“${reason}”`,
-    draw: (event) => html`<p>${isBad(event) && html`<span class="bad"><${Icon} name="error" size=${16} /> </span>`}${withRemedy(event.message, event.remedy)}</p>`,
+    draw: (event) => html`
+      <p>
+        ${isBad(event) && html`<span class="bad"><${Icon} name="error" size=${16} /> </span>`}
+        ${withRemedy(event.message, event.remedy)}
+      </p>
+    `,
   },
   { title: "By", value: ({ principal }) => principalName(principal) },
   {
@@ -49,7 +54,8 @@ export function EventList({ query = {}, version, limit = 200 }) {
     <div class="events">
       <${Table}
         label="Log"
-        items=${value?.events.filter((event, at, all) => (!view.isPast || event.index <= view.index) && !isRepetition(event, all[at - 1])).reverse()}
+        items=${value?.events.filter((event, at, all) =>
+          (!view.isPast || event.index <= view.index) && !isRepetition(event, all[at - 1])).reverse()}
         columns=${COLUMNS}
         keyOf=${({ index, ordinal }) => `${index}.${ordinal}`}
         empty=${html`

@@ -98,9 +98,13 @@ export function Exports({ view, machine }) {
         columns=${columns}
         actions=${(file) => html`
           ${mayUse && file.status === "ready" && html`
-            <a class="button small" href=${`/v1/volumes/${part(file.name)}/content`} download aria-label=${`Download ${file.name}`}>Download</a>
+            <a class="button small" href=${`/v1/volumes/${part(file.name)}/content`} download aria-label=${`Download ${file.name}`}>
+              Download
+            </a>
           `}
-          ${mayUse && !view.blockedReason && taskOf(file) && html`<${Button} kind="small" onClick=${() => cancel(file.export.task)}>Cancel<//>`}
+          ${mayUse && !view.blockedReason && taskOf(file) && html`
+            <${Button} kind="small" onClick=${() => cancel(file.export.task)}>Cancel<//>
+          `}
           ${mayUse && !view.blockedReason && !file.task && html`
             <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => remove(file)} />
           `}

@@ -3,7 +3,9 @@ import { html } from "../base/preact.js";
 /** An address beside this file, so that browsers keep the picture as long as the pages. */
 const LOGO = new URL("../icon.svg", import.meta.url).pathname;
 
-export const Wordmark = () => html`<span class="wordmark"><img src=${LOGO} alt="" width="26" height="26" /><b>ovm</b> <span>Manager</span></span>`;
+export const Wordmark = () => html`
+  <span class="wordmark"><img src=${LOGO} alt="" width="26" height="26" /><b>ovm</b> <span>Manager</span></span>
+`;
 
 // Our own symbols, drawn with lines on a field of 20 by 20.
 /** @type {Record<string, string>} */

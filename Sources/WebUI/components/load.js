@@ -147,7 +147,12 @@ function Chart({ subject, load, machine }) {
         `)}
       </div>
       <div class="scale"><span>${write(top)}</span><span>${write(top / 2)}</span><span>0</span></div>
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" onPointerMove=${point} onPointerLeave=${() => setPointed(undefined)}>
+      <svg
+        viewBox="0 0 100 100"
+        preserveAspectRatio="none"
+        aria-hidden="true"
+        onPointerMove=${point}
+        onPointerLeave=${() => setPointed(undefined)}>
         <path class="grid" d="M0 0H100M0 50H100M0 100H100" />
         <path class="area line-0" d=${areaPath(lines[0].path)} />
         ${lines.map(({ path }, number) => html`<path class=${`line line-${number}`} d=${path} />`)}

@@ -30,7 +30,13 @@ export function MachineSwitcher({ view, name }) {
   const tab = readRoute().query.get("tab");
   return html`
     <div class="switcher">
-      <input type="search" aria-label="Find" placeholder="Find a machine" value=${text} onInput=${({ target }) => change({ text: target.value })} />
+      <input
+        type="search"
+        aria-label="Find"
+        placeholder="Find a machine"
+        value=${text}
+        onInput=${({ target }) => change({ text: target.value })}
+      />
       <div ref=${list} onScroll=${({ target }) => change({ top: target.scrollTop })}>
         <div style=${{ height: `${HEIGHT * machines.length}px`, paddingTop: `${HEIGHT * Math.min(first, machines.length)}px` }}>
           ${machines.slice(first, first + Math.ceil(window.innerHeight / HEIGHT)).map((machine) => {

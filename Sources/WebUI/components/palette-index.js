@@ -44,8 +44,8 @@ import { machineStatus, moment, serverStatus, storageStatus } from "../base/word
  */
 const source = (kind) => kind;
 const STALE = /** @type {const} */ ({ consistency: "stale" });
-/** @param {string} list */
-const rowIn = (list) => (/** @type {{ name: string }} */ { name }) => `/ui/${list}&find=${part(name)}`;
+/** @type {<Item extends { name: string }>(list: string) => (item: Item) => string} */
+const rowIn = (list) => ({ name }) => `/ui/${list}&find=${part(name)}`;
 /** @param {PoolView} view @param {string} wanted */
 const volumes = (view, wanted) => view.list("volumes").filter(({ kind }) => kind.includes(wanted));
 /** @param {API.Volume} volume */
@@ -92,7 +92,7 @@ export const SOURCES = [
       { menu: "Unlock", isImmediate: true, when: (machine) => machine.locked },
       { menu: "Delete", when: (machine) => machine.operations.includes("delete") },
       { title: "Devices", also: "cloud-init eject insert detach", page: "?tab=devices", role: "viewer" },
-      ...["Backups", "Snapshots", "Placement", "History", "Configuration", "Load"].map((title) => (
+      ...["Backups", "Snapshots", "Placement", "History", "Configuration"].map((title) => (
         { title, page: `?tab=${title.toLowerCase()}`, role: /** @type {const} */ ("viewer") }
       )),
     ],
@@ -110,7 +110,8 @@ export const SOURCES = [
   }),
   source({
     list: (view) => view.list("repositories"),
-    noun: "Repository", also: "repositories", icon: "storage", screen: "storage", writer: "manager", page: rowIn("storage?tab=repositories"),
+    noun: "Repository", also: "repositories", icon: "storage", screen: "storage", writer: "manager",
+    page: rowIn("storage?tab=repositories"),
     status: ({ status }) => storageStatus(status),
     commands: [
       { menu: "Deleted disks", also: "bin trash" }, { menu: "Check files" }, { menu: "Rename" }, { menu: "Overcommit limit" },
@@ -161,7 +162,8 @@ export const SOURCES = [
   }),
   source({
     read: async () => (await getAll("/backup-targets", "targets", STALE)).documents,
-    noun: "Backup target", icon: "backup", screen: "backups", reader: "administrator", writer: "administrator", page: rowIn("backups?tab=targets"),
+    noun: "Backup target", icon: "backup", screen: "backups", reader: "administrator", writer: "administrator",
+    page: rowIn("backups?tab=targets"),
     commands: [{ menu: "Check now" }, { menu: "Change" }, { menu: "Restore a pool" }, { menu: "Remove" }],
   }),
   source({
@@ -180,7 +182,8 @@ export const SOURCES = [
     commands: [{ menu: "Change", also: "quota limits" }, { menu: "Delete" }],
   }),
   source({
-    read: async () => (await getAll("/snapshots", "snapshots", STALE)).documents.map(({ vm, name }) => ({ vm, own: name, name: `${name} of ${vm}` })),
+    read: async () =>
+      (await getAll("/snapshots", "snapshots", STALE)).documents.map(({ vm, name }) => ({ vm, own: name, name: `${name} of ${vm}` })),
     noun: "Snapshot", icon: "history", screen: "storage", writer: "user",
     page: ({ vm, own }) => `/ui/vms/${part(vm)}?tab=snapshots&find=${part(own)}`,
     menuOf: ({ own }) => `Actions for ${own}`,
@@ -194,7 +197,9 @@ export const SOURCES = [
     noun: "Backup", icon: "backup", screen: "backups", writer: "user",
     page: ({ id }) => `/ui/backups?tab=all&find=${id}`,
     menuOf: ({ id }) => `Actions for backup ${id}`,
-    commands: [{ menu: "Restore" }, { menu: "Browse files" }, { menu: "Test", when: ({ vm }) => vm }, { menu: "Delete", role: "administrator" }],
+    commands: [
+      { menu: "Restore" }, { menu: "Browse files" }, { menu: "Test", when: ({ vm }) => vm }, { menu: "Delete", role: "administrator" },
+    ],
   }),
   source({
     read: async () => (await get("/alerts", STALE)).alerts.filter(({ endedAt }) => !endedAt).map(({ message }) => ({ name: message })),

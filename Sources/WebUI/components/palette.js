@@ -170,7 +170,8 @@ const poolCommands = (words, view, session) =>
   COMMANDS.flatMap((command) => {
     const { button, title = button ?? "", also, page, role = "viewer", when = () => true } = command;
     const [path, note, icon = "right"] = SCREENS.find(([screen]) => screen === page.split("?")[0]) ?? [];
-    if (beside(words, title, also).length || !mayNow(role, view, session) || !when(session) || (path && !hasScreen(session, path))) return [];
+    if (beside(words, title, also).length || !mayNow(role, view, session) || !when(session) || (path && !hasScreen(session, path)))
+      return [];
     return [{ id: title, title, note, icon, run: () => pressAt(`/ui/${page}`, button ? [button] : [], command) }];
   });
 
@@ -181,7 +182,8 @@ const poolCommands = (words, view, session) =>
  */
 function entriesFor(text, view, session, itemsOf, onLogOut) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  const screens = screensFor(session).map(([path, title, icon]) => ({ id: `go ${path}`, title, note: "Open", icon, run: () => go(`/ui/${path}`) }));
+  const screens =
+    screensFor(session).map(([path, title, icon]) => ({ id: `go ${path}`, title, note: "Open", icon, run: () => go(`/ui/${path}`) }));
   if (!words.length) return screens;
   const verb = /** @type {MachineAction[]} */ (Object.keys(ACTIONS)).find((action) => {
     const { needs, word, alias } = ACTIONS[action];

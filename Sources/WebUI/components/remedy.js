@@ -44,7 +44,10 @@ const LIST_PAGES = [
     page: "/ui/storage?tab=repositories",
   },
   { actions: ["disk-ls", "disk-create", "disk-import", "disk-rm", "disk-show"], word: "Show the disks", page: "/ui/storage?tab=disks" },
-  { actions: ["template-ls", "template-create", "template-approve", "template-rm"], word: "Show the templates", page: "/ui/storage?tab=templates" },
+  {
+    actions: ["template-ls", "template-create", "template-approve", "template-rm"], word: "Show the templates",
+    page: "/ui/storage?tab=templates",
+  },
   { actions: ["backup-ls", "backup-status", "backup-run", "backup-restore", "backup-test"], word: "Show the backups", page: "/ui/backups" },
   { actions: ["backup-plan-ls", "backup-plan-add", "backup-plan-set", "backup-plan-rm"], word: "Show the plans", page: "/ui/backups?tab=plans" },
   {

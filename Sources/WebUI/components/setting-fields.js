@@ -4,8 +4,8 @@ import { usePool } from "../base/pool.js";
 import { Check, Field, SizeField, useFollowing } from "./dialog.js";
 
 /**
- * @typedef {Pick<WithoutNull<API.ChangeMachine>, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB" | "maximumVirtualCPUs"
- *   | "bootOrder" | "preferredServers" | "protect" | "autostart" | "startOrder" | "startDelaySeconds">} Settings
+ * @typedef {Pick<WithoutNull<API.ChangeMachine>, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB"
+ *   | "maximumVirtualCPUs" | "bootOrder" | "preferredServers" | "protect" | "autostart" | "startOrder" | "startDelaySeconds">} Settings
  * @typedef {{ values: Settings, change: (some: Settings) => void, help?: { [Name in keyof Settings]?: string } }} Editing
  */
 

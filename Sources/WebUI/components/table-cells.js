@@ -46,7 +46,9 @@ export function drawHeading(column, order, onOrder) {
   const name = nameOf(column);
   const kind = kindOf(column);
   if (!onOrder || !(column.sort ?? column.value ?? column.status))
-    return html`<div role="columnheader" key=${name} class=${kind}><span class=${kind === "action" ? "hidden" : ""}>${column.title}</span></div>`;
+    return html`
+      <div role="columnheader" key=${name} class=${kind}><span class=${kind === "action" ? "hidden" : ""}>${column.title}</span></div>
+    `;
   const direction = order === name ? "ascending" : order === `-${name}` ? "descending" : "none";
   return html`
     <div role="columnheader" key=${name} class=${kind} aria-sort=${direction}>

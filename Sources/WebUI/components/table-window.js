@@ -122,8 +122,8 @@ function assignElements(former, keys) {
  */
 
 /**
- * One row. It is drawn again only if something of it has changed, since most changes of a large pool concern others. Its cells are kept when
- * only the selection or the place has changed.
+ * One row. It is drawn again only if something of it has changed, since most changes of a large pool concern others. Its cells are kept
+ * when only the selection or the place has changed.
  * @extends {Component<RowProperties>}
  */
 class Row extends Component {

@@ -80,7 +80,9 @@ function FlowingRows({ label, items = [], columns: declared, actions, keyOf = (i
         <div role="row">${columns.map((column) => drawHeading(column, order, items.length > 1 ? onOrder : undefined))}</div>
       </div>
       <div role="rowgroup" class="rows-body">
-        ${items.slice(0, most).map((item) => html`<div role="row" key=${keyOf(item)}>${columns.map((column) => drawCell(column, item))}</div>`)}
+        ${items.slice(0, most).map((item) => html`
+          <div role="row" key=${keyOf(item)}>${columns.map((column) => drawCell(column, item))}</div>
+        `)}
       </div>
     </div>
     ${items.length > most && html`
@@ -111,7 +113,13 @@ export function Table({ items, empty, textOf, ...rest }) {
     ${hasFilter.current && html`
       <label class="find rows-filter">
         <${Icon} name="search" size=${16} />
-        <input type="search" aria-label="Filter" placeholder="Filter" value=${filter} onInput=${(event) => setQuery({ find: event.target.value })} />
+        <input
+          type="search"
+          aria-label="Filter"
+          placeholder="Filter"
+          value=${filter}
+          onInput=${(event) => setQuery({ find: event.target.value })}
+        />
       </label>
     `}
     ${shown.length

@@ -68,7 +68,9 @@ function PlanDialog({ plan, targets, onClose }) {
       `}
       <fieldset class="boxes">
         <legend>Targets</legend>
-        ${targets.map((name, index) => html`<${Check} key=${name} name="targets" value=${name} label=${name} checked=${plan?.targets?.includes(name) ?? !index} />`)}
+        ${targets.map((name, index) => html`
+          <${Check} key=${name} name="targets" value=${name} label=${name} checked=${plan?.targets?.includes(name) ?? !index} />
+        `)}
       </fieldset>
       <div class="side-by-side">
         <${Field} label="Time" name="at" type="time" value=${plan?.at ?? "02:00"} required />
@@ -155,7 +157,11 @@ export function Plans({ view, isAdministrator, canAct }) {
   };
   const advice = value?.targets.length ? "A plan backs up machines on a schedule." : html`First <a href="/ui/backups?tab=targets">add a target</a>.`;
   return html`
-    <${Card} title="Plans" actions=${canAct && value && value.targets.length > 0 && html`<${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>New plan<//>`}>
+    <${Card}
+      title="Plans"
+      actions=${canAct && value && value.targets.length > 0 && html`
+        <${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>New plan<//>
+      `}>
       <${ProblemBox} problem=${refusal ?? problem} onDismiss=${refusal && (() => setRefusal(null))} />
       ${!value && !problem && html`<div class="skeleton"></div>`}
       <${Table}

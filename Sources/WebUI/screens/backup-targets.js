@@ -31,7 +31,12 @@ function Credentials({ address, isNew }) {
   }
   return address.startsWith("sftp:") && html`
     <${Field} label="Private key" name="privateKey" rows="4" required=${isNew} help=${kept ?? "A key of OpenSSH without a passphrase."} />
-    <${Field} label="Host keys" name="hostKeys" rows="2" help=${kept ?? "Optional, one in each line. By default the pool accepts those that it sees first."} />
+    <${Field}
+      label="Host keys"
+      name="hostKeys"
+      rows="2"
+      help=${kept ?? "Optional, one in each line. By default the pool accepts those that it sees first."}
+    />
   `;
 }
 
@@ -85,7 +90,8 @@ function RecoverySheet({ name, address, secret }) {
     `RECOVERY SHEET of the backup target ${name}`, "", `Address:  ${address}`, `Key:      ${secret}`, "",
     "Print this sheet, or store it outside the pool. Nobody can restore the backups without the key, and the pool never shows it again. " +
       "Store the credentials of an S3 or SFTP target with it.", "",
-    "To get the machines back into a new pool:", `  ovm backup target create ${name} ${address} --existing --read-only`, `  ovm pool restore --from ${name}`,
+    "To get the machines back into a new pool:", `  ovm backup target create ${name} ${address} --existing --read-only`,
+    `  ovm pool restore --from ${name}`,
     "If the former pool is lost for good:", `  ovm backup target set ${name} --take-over`, "",
     "The target is a repository of restic, and the key is its password.", "",
   ].join("\n");
@@ -277,7 +283,8 @@ const COLUMNS = [
   },
   {
     title: "Location", value: ({ address }) => address,
-    note: ({ readOnly, objectLockDays: days, hostKeys }) => [readOnly && "Read-only", days && `Object lock for ${count(days, "day")}`, ...hostKeys],
+    note: ({ readOnly, objectLockDays: days, hostKeys }) =>
+      [readOnly && "Read-only", days && `Object lock for ${count(days, "day")}`, ...hostKeys],
   },
   { title: "Plans", value: ({ plans }) => plans.join(", ") || "No plan uses it" },
   { title: "Last check", kind: "time", value: ({ checkedAt }) => checkedAt },

@@ -100,8 +100,12 @@ const FAILURE_COLUMNS = [
   {
     title: "Protected machines",
     status: ({ hasRoom, protectedCount, misfitCount }) =>
-      verdict(hasRoom, hasRoom ? `Room for ${count(protectedCount, "machine")}` : `No room for ${misfitCount ? digits(misfitCount) : "others"}`),
-    note: ({ misfits }) => misfits.map(({ name, memoryMiB, cause }) => html`<a href=${`/ui/vms/${part(name)}`}>${name}</a> (${size(memoryMiB)}): ${cause}`),
+      verdict(
+        hasRoom, hasRoom ? `Room for ${count(protectedCount, "machine")}` : `No room for ${misfitCount ? digits(misfitCount) : "others"}`,
+      ),
+    note: ({ misfits }) => misfits.map(({ name, memoryMiB, cause }) => html`
+      <a href=${`/ui/vms/${part(name)}`}>${name}</a> (${size(memoryMiB)}): ${cause}
+    `),
   },
   {
     title: "Other machines",

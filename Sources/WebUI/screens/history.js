@@ -100,7 +100,14 @@ function Compare({ view }) {
   };
   /** @param {string} name @param {string} [time] */
   const field = (name, time) => html`
-    <input type="datetime-local" step="1" min="1970-01-02T00:00" max="9999-12-30T00:00" defaultValue=${time && localTime(time)} onChange=${set(name)} />
+    <input
+      type="datetime-local"
+      step="1"
+      min="1970-01-02T00:00"
+      max="9999-12-30T00:00"
+      defaultValue=${time && localTime(time)}
+      onChange=${set(name)}
+    />
   `;
   return html`
     <div class="filters compare">

@@ -84,10 +84,13 @@ function PresentBackups({ machine, view, canAct }) {
     results.unshift({ name: "Scheduled backup", look: BACKUP_LOOKS.unplanned, about });
   }
   if (test?.passed) results.push({ name: "Restore test", look: BACKUP_LOOKS.passed, time: test.testedAt, cause: test.cause });
-  else if (test) results.push({ name: "Restore test", look: BACKUP_LOOKS.failed, about: html`<${Time} at=${test.testedAt} />`, cause: test.cause });
+  else if (test)
+    results.push({ name: "Restore test", look: BACKUP_LOOKS.failed, about: html`<${Time} at=${test.testedAt} />`, cause: test.cause });
   return html`
     <${BackupTasks} view=${view} target=${machine.name} />
-    <${Card} title="Status" actions=${canAct && html`<${Button} kind="small" icon="backup" onClick=${() => setIsAsking(true)}>Back up now<//>`}>
+    <${Card}
+      title="Status"
+      actions=${canAct && html`<${Button} kind="small" icon="backup" onClick=${() => setIsAsking(true)}>Back up now<//>`}>
       <${ProblemBox} problem=${problem} />
       <${Table} label="Jobs" items=${results} columns=${COLUMNS} />
       <p class="note">

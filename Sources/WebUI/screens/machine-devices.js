@@ -115,7 +115,8 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
           const device = form.get("device");
           const path = form.get("path") ?? (await makeDisk(form));
           const disk = `${path},raw,${device},${form.get("access")}`;
-          await change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
+          await change(machine, "Attach", () =>
+            request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
         }}>
         <${PathField}
           label="Disk"
@@ -153,7 +154,8 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
     const emulated = ["hdc", "hdd", "hdb"].find((name) => !disks.some(({ device }) => device?.endsWith(name.slice(1))));
     const add = (/** @type {Form} */ form) => {
       const disk = `format=raw,vdev=${form.get("device")},access=ro,devtype=cdrom,target=${form.get("path")}`;
-      return change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
+      return change(machine, "Attach", () =>
+        request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk }, query: nextStartQuery(form) }));
     };
     const files = ready("iso").map(({ path, name }) => [path, name]);
     return html`
@@ -205,7 +207,8 @@ function DetachDialog({ device, machine, onClose }) {
       action="detach"
       names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
-      onSubmit=${(form) => change(machine, "Detach", () => request("DELETE", device.path, { query: { ...forceQuery(form), ...nextStartQuery(form) } }))}>
+      onSubmit=${(form) =>
+        change(machine, "Detach", () => request("DELETE", device.path, { query: { ...forceQuery(form), ...nextStartQuery(form) } }))}>
       <p>
         ${machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. "}
         ${device.about}
@@ -223,7 +226,8 @@ const COLUMNS = [
     note: (disk) => (disk.isCDROM ? "CD" : disk.isReadOnly && "read-only"),
   },
   {
-    title: "Disk", draw: ({ volume, path }) => (volume ? `${volume.name}, ${size(volume.sizeMiB)}, in ${volume.repository}` : path || "No medium"),
+    title: "Disk",
+    draw: ({ volume, path }) => (volume ? `${volume.name}, ${size(volume.sizeMiB)}, in ${volume.repository}` : path || "No medium"),
     note: ({ volume }) => volume && volume.status !== "ready" && html`<${Status} status=${storageStatus(volume.status)} />`,
   },
 ];
@@ -300,7 +304,13 @@ export function Devices({ machine, detail, view, canAct }) {
       `}
     </div>
     ${attaching && html`
-      <${AttachDialog} kind=${attaching} machine=${machine} disks=${[...disks, ...(detail?.nextStart?.disks ?? [])]} view=${view} onClose=${() => setAttaching(null)} />
+      <${AttachDialog}
+        kind=${attaching}
+        machine=${machine}
+        disks=${[...disks, ...(detail?.nextStart?.disks ?? [])]}
+        view=${view}
+        onClose=${() => setAttaching(null)}
+      />
     `}
     ${moving && html`<${MoveDialog} volume=${moving} view=${view} onTask=${setBegun} onClose=${() => setMoving(null)} />`}
     ${growing && html`<${ResizeDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}

@@ -148,7 +148,8 @@ const COLUMNS = [
  * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
  */
 export function Interfaces({ machine, detail, canAct }) {
-  const [dialog, setDialog] = useState(/** @type {{ Form: Function, entry?: Partial<API.MachineInterface>, position?: number } | null} */ (null));
+  const [dialog, setDialog] =
+    useState(/** @type {{ Form: Function, entry?: Partial<API.MachineInterface>, position?: number } | null} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
   /** @type {Partial<API.MachineInterface>[]} */
   const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
@@ -227,7 +228,9 @@ export function Firewall({ machine, detail: { firewall = [], interfaces = [] }, 
       actions=${canChange && html`<${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>Open a port<//>`}>
       <${Table}
         label="Firewall"
-        items=${[...firewall.map((rule) => ({ rule })), ...networks.flatMap(([network, rules]) => rules.map((rule) => ({ rule, network })))]}
+        items=${[
+          ...firewall.map((rule) => ({ rule })), ...networks.flatMap(([network, rules]) => rules.map((rule) => ({ rule, network }))),
+        ]}
         columns=${RULE_COLUMNS}
         keyOf=${({ rule, network }) => `${network} ${rule}`}
         actions=${({ rule, network }) => canChange && !network && html`

@@ -140,7 +140,9 @@ export function Snapshots({ machine, view, canAct }) {
         items=${snapshots}
         columns=${COLUMNS}
         textOf=${({ name }) => name}
-        actions=${(snapshot) => html`<${Menu} label=${`Actions for ${snapshot.name}`} items=${menu(snapshot)} isHidden=${!canAct || snapshot.task} />`}
+        actions=${(snapshot) => html`
+          <${Menu} label=${`Actions for ${snapshot.name}`} items=${menu(snapshot)} isHidden=${!canAct || snapshot.task} />
+        `}
         empty=${html`<${Empty} icon="history" title="No snapshots">A snapshot keeps the disks and the configuration of one moment.<//>`}
       />
     <//>

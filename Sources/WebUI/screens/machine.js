@@ -210,7 +210,8 @@ function MachinePage({ name }) {
   const machine = view.named("machines", name);
   // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
   // whole document again after each change of the pool.
-  const followsPool = machine?.hasNextStart || ["overview", "devices", "configuration"].includes(readRoute().query.get("tab") ?? "overview");
+  const followsPool =
+    machine?.hasNextStart || ["overview", "devices", "configuration"].includes(readRoute().query.get("tab") ?? "overview");
   const { value: read } = useReading(
     async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
     `${name} ${view.isPast} ${machine?.requirements.diskPaths}`,

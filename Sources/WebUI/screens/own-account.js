@@ -103,7 +103,9 @@ function SSHKeys({ account, canAct }) {
         label="Your keys"
         items=${keys?.map((key) => ({ id: key, ...describeKey(key) }))}
         columns=${KEY_COLUMNS}
-        actions=${({ id, name }) => canAct && html`<${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(id, name)} />`}
+        actions=${({ id, name }) => canAct && html`
+          <${IconButton} icon="trash" label=${`Remove key ${name}`} onClick=${() => remove(id, name)} />
+        `}
         empty="None. Your new machines get these keys, so that you can log in to them."
       />
       ${isAdding && html`

@@ -62,10 +62,23 @@ function AccountDialog({ account, onClose }) {
       action=${account ? "Save" : "Create"}
       onClose=${onClose}
       onSubmit=${submit}>
-      ${!account && html`<${Field} label="Name" name="name" required data-focus pattern="[A-Za-z0-9][A-Za-z0-9._+@\\-]{0,63}" title="A name or a mail address" />`}
+      ${!account && html`
+        <${Field}
+          label="Name"
+          name="name"
+          required
+          data-focus
+          pattern="[A-Za-z0-9][A-Za-z0-9._+@\\-]{0,63}"
+          title="A name or a mail address"
+        />
+      `}
       <${Field} label="Role" name="role" value=${shownRole} options=${ROLES} onInput=${(event) => setShownRole(event.target.value)} />
       ${shownRole === "viewer" && html`
-        <${Field} label="Visibility" name="sight" options=${[["", account ? "As before" : "Its groups, or without groups all"], ...SIGHTS]} />
+        <${Field}
+          label="Visibility"
+          name="sight"
+          options=${[["", account ? "As before" : "Its groups, or without groups all"], ...SIGHTS]}
+        />
       `}
       <${Field}
         label="Groups"

@@ -70,7 +70,11 @@ export function Answers({ view, pool }) {
   const space = known(spaceVerdict(pool, view.list("repositories"), troubles));
   return html`
     <div class="answers">
-      <${Answer} question="Does everything run?" verdict=${running} href=${running.tone === "bad" ? "/ui/vms?status=attention" : "/ui/vms"} />
+      <${Answer}
+        question="Does everything run?"
+        verdict=${running}
+        href=${running.tone === "bad" ? "/ui/vms?status=attention" : "/ui/vms"}
+      />
       <${Answer} question="Would we survive a failure?" verdict=${failure} href="/ui/servers?tab=failures" />
       <${Answer} question="Are the backups good?" verdict=${backup} href="/ui/backups" />
       <${Answer} question="What fills up?" verdict=${space} href=${space.note?.startsWith("Storage") ? "/ui/storage" : "/ui/servers"} />

@@ -222,8 +222,16 @@ export function ServerScreen({ name }) {
       <${MemoryBar} server=${server} machines=${machines} widest=${total} />
       <${Facts}
         facts=${[
-          ["Memory", isLost(server) ? size(server.capacity.memoryMiB) : `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
-          ["Virtual CPUs", isLost(server) ? digits(server.capacity.virtualCPUs) : `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
+          [
+            "Memory",
+            isLost(server) ? size(server.capacity.memoryMiB) : `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`,
+          ],
+          [
+            "Virtual CPUs",
+            isLost(server)
+              ? digits(server.capacity.virtualCPUs)
+              : `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`,
+          ],
           ["Network", isLost(server) ? undefined : bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
           ["Lease", leaseNote(server.lease)],
           ["Reboot", rebootNote(server)],

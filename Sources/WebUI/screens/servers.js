@@ -141,7 +141,8 @@ const RULE_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name },
   {
     title: "Status",
-    status: ({ broken }) => (broken.length ? { symbol: "error", tone: "warn", word: "Violated" } : { symbol: "done", tone: "good", word: "Met" }),
+    status: ({ broken }) =>
+      (broken.length ? { symbol: "error", tone: "warn", word: "Violated" } : { symbol: "done", tone: "good", word: "Met" }),
     note: ({ broken }) => broken.length > 0 && `on ${broken.map(({ server }) => server).join(", ")}`,
   },
   { title: "Type", value: ({ kind, strength }) => `${kind === "affinity" ? "Affinity" : "Anti-affinity"}, ${strength}` },

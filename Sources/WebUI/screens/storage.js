@@ -223,7 +223,8 @@ const VOLUME_COLUMNS = [
 function Volumes({ view, kind, canAct, canApprove, run }) {
   const mayBackUp = mayAct(useSession(), "administrator");
   /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
-  const [dialog, setDialog] = useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean, isSaving?: boolean } | null} */ (null));
+  const [dialog, setDialog] =
+    useState(/** @type {Shown & { isMoving?: boolean, isCopying?: boolean, isSaving?: boolean } | null} */ (null));
   const [begun, setBegun] = useState(/** @type {number | null} */ (null));
   const volumes = view
     .list("volumes")
@@ -402,11 +403,14 @@ const REPOSITORY_COLUMNS = [
   { title: "Status", status: ({ status }) => storageStatus(status) },
   {
     title: "Servers",
-    draw: ({ servers }) => (servers.length > 4 ? html`<span title=${servers.join(", ")}>${count(servers.length, "server")}</span>` : servers.join(", ")),
+    draw: ({ servers }) =>
+      (servers.length > 4 ? html`<span title=${servers.join(", ")}>${count(servers.length, "server")}</span>` : servers.join(", ")),
   },
   {
     title: "Usage", value: usedShare,
-    draw: (one) => Boolean(one.capacityMiB) && html`<${Meter} share=${usedShare(one)} note=${`${size(one.freeMiB)} of ${size(one.capacityMiB)} free`} />`,
+    draw: (one) => Boolean(one.capacityMiB) && html`
+      <${Meter} share=${usedShare(one)} note=${`${size(one.freeMiB)} of ${size(one.capacityMiB)} free`} />
+    `,
   },
   {
     title: "Allocated", kind: "number", value: ({ allocatedMiB }) => allocatedMiB, format: size,
@@ -435,7 +439,9 @@ function Repositories({ view, canApprove }) {
         columns=${REPOSITORY_COLUMNS}
         textOf=${({ name }) => name}
         actions=${(repository) => html`<${RepositoryMenu} repository=${repository} isHidden=${!canApprove} />`}
-        empty=${html`<${Empty} icon="storage" title="No repositories">A repository is a folder or a volume group with the disks of machines.<//>`}
+        empty=${html`
+          <${Empty} icon="storage" title="No repositories">A repository is a folder or a volume group with the disks of machines.<//>
+        `}
       />
       ${isAdding && html`
         <${FormDialog}

@@ -73,7 +73,10 @@ export function TasksScreen() {
   const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
   /** @type {Column<API.Task>[]} */
   const columns = [
-    { id: "name", title: "Task", width: [130, 1.2], value: (task) => `${taskWord(task.kind)} ${task.target}`, link: (task) => pageOf(task, view) },
+    {
+      id: "name", title: "Task", width: [130, 1.2],
+      value: (task) => `${taskWord(task.kind)} ${task.target}`, link: (task) => pageOf(task, view),
+    },
     { id: "status", title: "Status", width: [110], status: (task) => taskStatus(task.status) },
     {
       id: "cause",

@@ -60,7 +60,8 @@ STORAGE = {
 class ImaginedPool:
     """Answers what the pages read, and changes machines all the time."""
 
-    def __init__(self, machines, changes):
+    def __init__(self, machines, changes, changesAlerts=False):
+        self.changesAlerts = changesAlerts
         self.chance, self.changesPerSecond = random.Random(7), changes
         free = {"memoryMiB": 5760000, "virtualCPUs": 19200, "networkKbps": 960000000}
         self.pool = {"id": "0", "name": "large", "capacity": {"memoryMiB": 32768000, "virtualCPUs": 32768, "networkKbps": 1280000000}, "free": free,
@@ -118,7 +119,8 @@ class ImaginedPool:
             changed = self.chance.sample(self.lists["machines"], int(self.changesPerSecond * BATCH))
             for document in changed:
                 document["status"] = self.chance.choice(["Running", "Paused"]) if document.get("server") else "PoweredOff"
-            yield {"index": index, "master": "xen01", "age": 0, "machines": changed}
+            pool = {"pool": self.pool | {"alertsChangedAt": index}} if self.changesAlerts else {}
+            yield {"index": index, "master": "xen01", "age": 0, "machines": changed} | pool
             time.sleep(BATCH)
 
 
@@ -182,9 +184,10 @@ if __name__ == "__main__":
     arguments.add_argument("--port", type=int, default=8081)
     arguments.add_argument("--machines", type=int, default=10000)
     arguments.add_argument("--changes", type=int, default=200, help="in a second")
+    arguments.add_argument("--changing-alerts", action="store_true", help="lets the pages read the alerts again all the time")
     wanted = arguments.parse_args()
     server = ThreadingHTTPServer(("127.0.0.1", wanted.port), ImaginedHandler)
     server.daemon_threads = True
-    server.pool = ImaginedPool(wanted.machines, wanted.changes)
+    server.pool = ImaginedPool(wanted.machines, wanted.changes, wanted.changing_alerts)
     print(f"http://127.0.0.1:{server.server_port}/", flush=True)
     server.serve_forever()

@@ -12,7 +12,7 @@ TIME = "2026-01-01T00:00:00Z"
 
 @pytest.fixture(scope="module")
 def imagined():
-    server = ImaginedPool("--machines", "100", "--changes", "0")
+    server = ImaginedPool("--machines", "100", "--changes", "0", "--changing-alerts")
     yield server
     server.close()
 
@@ -36,16 +36,18 @@ def test_an_answer_is_green_only_for_good_news(screen):
       };
       const waiting = { status: "Running", waitsForDisks: true };
       const room = { mayFail: true, hasRoom: true, keepsMajority: true };
-      const backup = (hasPlan, result, ...alerts) => verdicts.backupVerdict(verdicts.countBackups([{ hasPlan, results: [result] }]), alerts);
+      const backup = (hasPlan, result, ...alerts) =>
+        verdicts.backupVerdict(verdicts.countBackups([{ hasPlan, results: [result] }]), alerts);
       const good = { status: "good", time: "today" };
       const space = (repository, ...alerts) =>
         verdicts.spaceVerdict({ capacity: {}, free: {} }, [{ capacityMiB: 9000, freeMiB: 9000 }, repository], alerts);
       return [
         [{ status: "Running" }, { status: "PoweredOff" }, waiting, null].map((machine) => verdicts.runningVerdict(viewOf(machine))),
-        [viewOf(), viewOf(null, { protectedMachines: 1, unprotectedMachines: 1 }), viewOf(null, { unprotectedMachines: 1 }), viewOf(waiting)]
-          .map((view) => verdicts.failureVerdict(room, view)),
+        [viewOf(), viewOf(null, { protectedMachines: 1, unprotectedMachines: 1 }), viewOf(null, { unprotectedMachines: 1 }),
+          viewOf(waiting)].map((view) => verdicts.failureVerdict(room, view)),
         [backup(true, good), backup(false, good), backup(true, { status: "overdue" }), backup(true, good, { subject: "restore-tests" })],
-        [space({}), space({ status: "unreachable" }), space({ capacityMiB: 100, freeMiB: 1 }), space({}, { subject: "repository/1/space" })],
+        [space({}), space({ status: "unreachable" }), space({ capacityMiB: 100, freeMiB: 1 }),
+          space({}, { subject: "repository/1/space" })],
       ].map((row) => row.map(({ tone }) => tone).join(" "));
     }""")
 
