@@ -202,7 +202,7 @@ enum AlertWords {
         """,
         .alertSystemDiskNearlyFull: """
         The system disk of server {server} is nearly full. A full disk can stop the agent and other services. => Free some space \
-        on the server. `ovm doctor` there names the file system.{@server-show {server}}
+        on the server.[ `ovm doctor` there names the file system.]{@server-show {server}}
         """,
         .alertSystemDiskSlow: """
         The system disk is slow on {servers}. A failover can take many seconds longer. => Move the agent's data directory to a faster \
