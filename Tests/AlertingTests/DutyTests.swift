@@ -27,7 +27,7 @@ struct DutyTests {
         #expect(opened.map(\.way) == ["mail", "webhook"] && ended.map(\.way) == ["mail", "webhook"])
         #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("RESOLVED") == true)
         #expect(opened.allSatisfy { $0.text.contains("ovm server declare-dead beta") })
-        #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["over alert-server-unreachable"])
+        #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["resolved alert-server-unreachable"])
         #expect(scene.table.all.map(\.unsent) == [[]])
     }
 
@@ -50,7 +50,7 @@ struct DutyTests {
         #expect(mails.map(\.way) == ["mail", "mail"] && duringPause.isEmpty)
         #expect(
             try scene.received().compactMap(\.alerts) == [
-                ["open alert-server-unreachable", "open alert-delivery-fails"], ["over alert-delivery-fails"],
+                ["open alert-server-unreachable", "open alert-delivery-fails"], ["resolved alert-delivery-fails"],
             ])
         #expect(scene.table.failures.isEmpty)
     }
@@ -88,7 +88,7 @@ struct DutyTests {
 
         #expect(early.isEmpty && own?.cause.message == .alertNoMaster(server: "alpha", frozen: false))
         #expect(opened.map(\.alerts) == [nil, ["open alert-no-master"]])
-        #expect(try scene.received().map(\.alerts) == [nil, ["over alert-no-master"]])
+        #expect(try scene.received().map(\.alerts) == [nil, ["resolved alert-no-master"]])
         #expect(await scene.duty().ownAlert() == nil)
     }
 

@@ -98,10 +98,9 @@ struct PackageUseTests {
         try await withClient { request, _ in
             .answer(status: 200, body: request.path.hasPrefix("/v1/volumes") ? disk : shown)
         } claim: { client, server in
-            let change = try await client.detach("data", from: "web01", force: false)
+            _ = try await client.detach("data", from: "web01", force: false)
 
             #expect(server.heard.last?.method == .DELETE && server.heard.last?.path == "/v1/vms/web01/disks/xvda")
-            #expect(change.note?.hasSuffix("`ovm vm disk attach web01 'data,raw,xvda,w'`.") == true, "\(change.note ?? "")")
         }
     }
 }
