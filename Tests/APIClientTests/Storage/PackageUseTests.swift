@@ -81,7 +81,7 @@ struct PackageUseTests {
         }
     }
 
-    @Test("a disk is detached by the name of its volume, and the note says how a system disk gets its device back")
+    @Test("a disk is detached by the name of its volume")
     func detachesByName() async throws {
         let text = "name = 'web01'\ndisk = ['/OVS/disks/data.img,raw,xvda,w']\n"
         let machine = MachineDocument(

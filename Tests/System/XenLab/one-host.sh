@@ -124,6 +124,9 @@ long "agent killed: attaching a disk" 'disk_comes 0.3; pool task ls | tail -1'
 thorough "agent killed: attaching, at many moments" 'for after in 0 0.05 0.1 0.2 0.5 0.8 1.2 2; do disk_comes $after; nic_comes $after; done; counts_on pv'
 step "PV: suspended and resumed" 'a=$(counts_on pv); pool vm suspend pv; becomes pv Suspended; in_dom0 "gone pv; ls /var/lib/xen/save/ovm/*/pv-*.state"
   pool vm resume pv; becomes pv Running; in_dom0 "! ls /var/lib/xen/save/ovm/*/pv-*.state 2>/dev/null"; b=$(counts_on pv); [ "$b" -gt "$a" ]; echo "from $a to $b, without a new boot of the guest"'
+long "PV: renamed while it runs" 'a=$(counts_on pv); id=$(domain pv); pool vm rename pv ward; is ward Running; [ "$(domain pv)" = "$id" ]
+  pool vm suspend ward; becomes ward Suspended; pool vm resume ward; becomes ward Running; rests ward
+  pool vm rename ward pv; b=$(counts_on pv); [ "$b" -gt "$a" ]; echo "from $a to $b"'
 step "agent killed and started: domain kept" 'a=$(domain pv); epoch=$(of pv epoch); kill_agent; start_agent; becomes pv Running; rests pv
   [ "$(domain pv)" = "$a" ]; [ "$(of pv epoch)" = "$epoch" ]; counts_on pv'
 step "PV: rebooted, with a saved change" 'a=$(domain pv); pool vm set pv --maxvcpus 3 --at-next-start; pool vm reboot pv; becomes pv Running
