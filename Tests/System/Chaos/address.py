@@ -63,11 +63,17 @@ def check_refusals(site):
             require(answer.get("code") == code, f"The address {address} got the answer {answer}.")
 
 
+def create_account(site, name):
+    """Returns the password. Its hash can take seconds."""
+    password = os.urandom(12).hex()
+    site.ask("POST", "/v1/accounts", {"name": name, "role": "manager", "password": password}, timeout=30)
+    return password
+
+
 def check_login(site):
     server = holder(site)
     path = f"{site.folder}/login.json"
-    password = os.urandom(12).hex()
-    site.ask("POST", "/v1/accounts", {"name": "ben", "role": "manager", "password": password})
+    password = create_account(site, "ben")
     key = site.ask("GET", f"/v1/servers/{server.name}")["key"]
     run(site.program, "login", "--name", "ben", "--server", ADDRESS, "--server-key", key, "--pool", path, text=f"{password}\n")
     with open(path) as file:
@@ -82,8 +88,7 @@ def open_page(playwright, site):
     with contextlib.suppress(Error):
         page.goto(f"https://{ADDRESS}:{API_PORT}/")
     wait("the login page", lambda: page.keyboard.type("thisisunsafe") or page.get_by_label("Password").count(), 30)
-    password = os.urandom(12).hex()
-    site.ask("POST", "/v1/accounts", {"name": "anna", "role": "manager", "password": password})
+    password = create_account(site, "anna")
     page.get_by_label("Name").fill("anna")
     page.get_by_label("Password").fill(password)
     page.get_by_role("button", name="Log in").click()

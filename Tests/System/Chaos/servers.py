@@ -322,11 +322,11 @@ class Site:
         except http.client.HTTPException as error:
             raise ConnectionError(repr(error))
 
-    def ask(self, method, path, body=None):
+    def ask(self, method, path, body=None, timeout=3):
         errors = []
         for server in self.servers:
             try:
-                connection = self.connect(server, timeout=3)
+                connection = self.connect(server, timeout)
                 try:
                     status, document = self.request(connection, method, path, body)
                 finally:
