@@ -13,6 +13,14 @@ struct NextStartRouteTests {
     /// web01 of ulla's group runs on alpha, which has 4 GiB for machines.
     init() async throws {
         scene = try await Scene()
+        try await Self.raiseFormat(of: scene)
+        try await scene.shareMachines()
+        _ = try await scene.createMachine(preferred: ["alpha"])
+        _ = try await scene.send("POST", "/v1/vms/web01/start")
+        try await observe(.running)
+    }
+
+    private static func raiseFormat(of scene: Scene) async throws {
         for server in await scene.gateway.state.activeServers {
             let hello = ServerHello(
                 server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
@@ -20,10 +28,6 @@ struct NextStartRouteTests {
             await scene.gateway.apply(.hello(hello), .server(server.id))
         }
         await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
-        try await scene.shareMachines()
-        _ = try await scene.createMachine(preferred: ["alpha"])
-        _ = try await scene.send("POST", "/v1/vms/web01/start")
-        try await observe(.running)
     }
 
     private func observe(_ observation: MachineObservation) async throws {
@@ -99,6 +103,25 @@ struct NextStartRouteTests {
         let after = try await machine().requirements
         #expect(after.diskPaths == before.diskPaths + ["/OVS/data.img"])
         #expect(Set(after.interfaces.map(\.mac)).count == before.interfaces.count + 1)
+    }
+
+    @Test("a saved disk with the data of another machine warns once")
+    func warnsOfUsedDisk() async throws {
+        let storage = try await StorageScene()
+        let scene = storage.scene
+        let volume = try await storage.make(#"{"name": "records", "sizeMiB": 9, "repository": "main"}"#)
+        let disk = #"{"disk": "\#(volume.path),raw,xvdb,w"}"#
+        try await Self.raiseFormat(of: scene)
+        for name in ["shop", "ward"] { _ = try await scene.createMachine(name) }
+        _ = try await scene.send("POST", "/v1/vms/ward/disks", disk)
+        _ = try await scene.send("DELETE", "/v1/vms/ward/disks/xvdb")
+        try #require(try await scene.send("POST", "/v1/vms/shop/start").status == 202)
+
+        let saved = try await scene.send("POST", "/v1/vms/shop/disks?atNextStart=true", disk)
+        let next = try await scene.send("PATCH", "/v1/vms/shop", #"{"bootOrder": "dc", "atNextStart": true}"#)
+
+        #expect(try saved.warningCodes() == [Message.diskHasFormerData.code], "\(saved.text)")
+        #expect(try next.status == 200 && next.warningCodes().isEmpty, "\(next.text)")
     }
 
     @Test("a saved disk is not added after another machine has opened it, or after its requester has lost it", arguments: [true, false])

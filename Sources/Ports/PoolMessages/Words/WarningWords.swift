@@ -17,8 +17,9 @@ enum WarningWords {
         """,
         .diskHasFormerData: """
         Disk "{volume}" belonged to {former?virtual machine {former}|another virtual machine}{owner? of {owner}}{group? in group \
-        "{group}"}. Everybody who uses {vm} can now read its data. => If you do not want that, detach the disk[: `ovm vm disk detach \
-        {vm} {volume}`].
+        "{group}"}. Everybody who uses {vm} can {saved?read its data after the next start|now read its data}. => If you do not want \
+        that, {saved?discard the saved change[: `ovm vm set {vm} --discard-next-start`]|detach the disk[: `ovm vm disk detach {vm} \
+        {volume}`]}.
         """,
         .diskPathInRepository: """
         The path {path} overlaps repository "{repository}". Virtual machines can use only the disks and ISO files of that repository, \

@@ -16,7 +16,9 @@ struct MachineWarnings {
     func before(_ request: MachineRequest) -> [Message] {
         switch request {
         case .changeDevice(let change): return ofUsedDisks(change.disks.added(to: machine.requirements.disks)) + ofDevice(change)
-        case .change(let change): return ofUsedDisks(change.configuration?.requirements.disks.added(to: machine.requirements.disks) ?? [])
+        case .change(let change):
+            let added = change.configuration?.requirements.disks.added(to: machine.requirements.disks) ?? []
+            return ofUsedDisks(added) + ofSavedDisks(change.nextStart)
         case .migrate(let wish): return ofMigration(wish)
         case .suspend:
             guard let target = state.suspensionTarget(of: machine), target.root == nil else { return [] }
@@ -54,14 +56,20 @@ struct MachineWarnings {
         return [.fixedAddressesChanged(vm: machine.name, addresses: present.map(\.address.description))]
     }
 
-    private func ofUsedDisks(_ disks: [MachineDisk]) -> [Message] {
+    private func ofSavedDisks(_ request: NextStartRequest?) -> [Message] {
+        guard case .saveWithDevices(let wanted)? = request else { return [] }
+        let known = machine.requirements.disks + (machine.nextStart?.devices?.disks ?? [])
+        return ofUsedDisks(wanted.requirements.disks.added(to: known), isSaved: true)
+    }
+
+    private func ofUsedDisks(_ disks: [MachineDisk], isSaved: Bool = false) -> [Message] {
         disks.compactMap { disk -> Message? in
             guard let volume = state.volume(atPathOnServers: disk.path), let use = volume.formerUse, use.machine != machine.id else {
                 return nil
             }
             let shown = FormerUseDocument(use, state)
             return Message.diskHasFormerData(
-                volume: volume.name, vm: machine.name, former: shown.vm, owner: shown.owner, group: shown.group)
+                volume: volume.name, vm: machine.name, former: shown.vm, owner: shown.owner, group: shown.group, saved: isSaved)
         }
     }
 
