@@ -241,8 +241,8 @@ struct CommandTests {
 
     @Test("the creation of a virtual machine warns if it fits on no server")
     func warnsOfLargeMachine() throws {
-        let large = try ovm("vm create giant --memory 900G")
-        let small = try ovm("vm create dwarf --memory 64M")
+        let large = try ovm("vm create giant --memory 900G --network none")
+        let small = try ovm("vm create dwarf --memory 64M --network none")
         _ = try output("vm delete giant")
         _ = try output("vm delete dwarf")
 
