@@ -51,7 +51,6 @@ const SUBJECT_PAGES = {
   "web-certificate": "/ui/settings",
   address: "/ui/settings",
   authority: "/ui/settings",
-  address: "/ui/settings",
   backups: "/ui/backups",
   "backup-plans": "/ui/backups?tab=plans",
   "restore-tests": "/ui/backups",
