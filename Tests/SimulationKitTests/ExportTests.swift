@@ -8,7 +8,8 @@ import Testing
     @Test("random exports read only complete copies, and leave nothing behind")
     func survivesFaults() {
         var finished = 0
-        for seed in UInt64(1)...3 {
+        // Few runs end with a finished export. So more than three seeds run, if that is needed to reach one.
+        for seed in UInt64(1)...12 where seed <= 3 || finished == 0 {
             var settings = SimulationSettings(seed: seed, servers: 3, seconds: 30)
             (settings.workload.exportMillionths, settings.workload.storageMillionths) = (300_000, 300_000)
             let simulation = PoolSimulation(settings)
