@@ -96,7 +96,7 @@ export const fullMoment = (text) => whole(new Date(text));
  * @type {Record<API.Machine["status"], string[]>}
  */
 const MACHINE_STATUSES = {
-  Running: ["Running", "running", "good"],
+  Running: ["Running", "on", "good"],
   PoweredOff: ["Off", "off", "quiet"],
   Paused: ["Paused", "paused", "held"],
   Frozen: ["Frozen", "paused", "bad"],
@@ -114,7 +114,7 @@ const MACHINE_STATUSES = {
 };
 /** @type {Record<API.Server["status"], string[]>} */
 const SERVER_STATUSES = {
-  active: ["Active", "running", "good"],
+  active: ["Active", "on", "good"],
   maintenance: ["Maintenance", "held", "held"],
   stopped: ["Agent stopped", "off", "warn"],
   joining: ["Joining", "busy", "busy"],

@@ -11,6 +11,7 @@ export const Wordmark = () => html`
 /** @type {Record<string, string>} */
 const PATHS = {
   running: "M7 5.2v9.6l7.5-4.8z",
+  on: "M10 10m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
   off: "M10 10m-5.5 0a5.5 5.5 0 1 0 11 0a5.5 5.5 0 1 0 -11 0",
   paused: "M7.5 5.5v9M12.5 5.5v9",
   held: "M7.5 5.5v9M12.5 5.5v9",
@@ -63,7 +64,7 @@ const PATHS = {
   migrate: "M3 7h11M11 3.5 14.5 7 11 10.5M17 13H6M9 9.8 5.5 13 9 16.4",
   tag: "M3 3.5h6.5L17 11l-6 6-7.5-7.5zM6.5 7v.1",
 };
-const FILLED = new Set(["running", "stop"]);
+const FILLED = new Set(["running", "on", "stop"]);
 
 /**
  * A symbol beside a word. It carries no meaning of its own, so that screen readers skip it.

@@ -17,7 +17,7 @@ const KINDS = {
   condition: { track: "minmax(min-content, auto)", room: 150 },
   number: { track: "minmax(min-content, auto)", room: 90 },
   time: { track: "minmax(min-content, auto)", room: 130 },
-  action: { track: "minmax(min-content, max-content)", room: 50 },
+  action: { track: "minmax(min-content, max-content)", room: 55 },
 };
 
 /**

@@ -76,6 +76,8 @@ const Machines = ({ server, view }) => html`
     />
   <//>
 `;
+/** @param {{ server: API.Server }} props */
+const Load = ({ server }) => html`<${LoadCard} query=${{ server: server.name }} />`;
 /** @param {{ server: API.Server, view: PoolView }} props */
 const Events = ({ server, view }) => html`
   <${Card}>
@@ -165,6 +167,7 @@ export function ServerScreen({ name }) {
   const machines = view.machinesOn(name);
   const tabs = {
     machines: [`Machines ${machines.length}`, Machines],
+    load: ["Load", Load],
     hardware: ["Hardware", Hardware],
     history: ["History", Events],
   };
@@ -239,7 +242,6 @@ export function ServerScreen({ name }) {
         ]}
       />
     </section>
-    <${LoadCard} query=${{ server: name }} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "reboot" && html`<${RebootDialog} name=${name} onClose=${() => setDialog(null)} />`}
