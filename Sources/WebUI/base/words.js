@@ -189,6 +189,7 @@ const TASKS = {
   return: "Bring machines back to",
   "shut-down-server": "Shutdown of",
   "reboot-pool": "Rolling reboot of",
+  "delete-backups": "Delete backups in",
 };
 /** @param {API.Task["kind"]} kind */
 export const taskWord = (kind) => TASKS[kind] ?? kind.replaceAll("-", " ").replace(/^./, (letter) => letter.toUpperCase());
