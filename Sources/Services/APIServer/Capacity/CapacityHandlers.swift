@@ -88,9 +88,13 @@ extension RoomDocument {
                 })
         }
         let slots = state.obstacleToFencing
+        // More room does not help a machine whose repository is lost, so its cause goes without that advice.
+        let named = room.servers.compactMap(\.misfits.first).first.flatMap { state.machine($0.machine) }
+        let awaited = named.map { state.awaitedRepositories(of: $0) } ?? []
+        let shortage = awaited.isEmpty ? room.message : room.cause
         self.init(
             mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
-            findings: [needed.isEmpty ? nil : majority, slots, room.message].compactMap { $0.map(FindingDocument.init) }, servers: servers,
+            findings: [needed.isEmpty ? nil : majority, slots, shortage].compactMap { $0.map(FindingDocument.init) }, servers: servers,
             checkedAt: index.number)
     }
 }
