@@ -98,7 +98,7 @@ def test_a_file_that_is_refused(tab, pool, tmp_path):
     page = tab().open("new-machine?from=import")
     page.locator("input[type=file]").set_input_files(esxi_folder(tmp_path)[1:])
     page.get_by_role("button", name="Upload").click()
-    expect(page.get_by_role("alert").filter(has_text="erp erp")).to_be_visible(timeout=15000)
+    expect(page.get_by_role("alert").filter(has_text="erp erp")).to_be_visible()
     for name in packages(page):
         pool.run("disk", "delete", name)
 
