@@ -1,4 +1,6 @@
 """Pages of other sites, in the browser of somebody who is logged in: they can do nothing."""
+import json
+
 import pytest
 from playwright.sync_api import expect
 
@@ -39,11 +41,12 @@ def test_a_page_of_another_site_can_do_nothing(tab, pool, origin):
     # The page of the machine would open its screen for a picture, and that is an event too.
     page = screen.open("vms")
     expect(page.get_by_role("link", name="web01", exact=True)).to_be_visible()
-    before = pool.run("event", "ls", "--object", "vm/web01", "-o", "json")
+    events = lambda: json.loads(pool.run("event", "ls", "--object", "vm/web01", "-o", "json"))["events"]
+    before = events()
     other = page.context.new_page()
     other.route(f"{origin}**", lambda route: route.fulfill(content_type="text/html", body="<p>Win a prize!"))
     other.goto(origin)
     assert other.evaluate(ATTACK, pool.address) == []
-    assert pool.run("event", "ls", "--object", "vm/web01", "-o", "json") == before
+    assert events() == before
     screen.open("vms/web01")
     expect(page.get_by_role("button", name="Stop")).to_be_enabled()
