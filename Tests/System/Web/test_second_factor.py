@@ -114,7 +114,7 @@ def test_set_up_log_in_replace_and_remove(visitor, own_pool, tmp_path):
     card.get_by_role("button", name="Replace").click()
     new_secret = scan(page, tmp_path)
     assert new_secret != secret
-    enter(page, Code=code_of(new_secret), Your_password=PASSWORD, Present_code=recovery[1])
+    enter(page, Code=code_of(new_secret), Your_password=PASSWORD, Current_code=recovery[1])
     store_codes(page)
     expect(card).to_contain_text("10 recovery codes")
 
