@@ -67,10 +67,10 @@ struct RewordingTests {
     }
 
     /// Makes 200 log entries.
-    private static func write(_ value: String, with client: PoolClient) async throws {
+    private static func write(with client: PoolClient) async throws {
         try await withThrowingDiscardingTaskGroup { group in
             for writer in 0..<40 {
-                group.addTask { for number in 0..<5 { _ = try await client.putTag("load/\(writer)", "\(number)\(value)", on: "web01") } }
+                group.addTask { for number in 0..<5 { _ = try await client.putTag("load/\(writer)", "\(number)", on: "web01") } }
             }
         }
     }
@@ -86,8 +86,12 @@ struct RewordingTests {
             try #require(outcome.status == 0, "\(arguments): \(outcome.errors)")
         }
 
+        // Large entries bring the snapshot after some hundred writes.
+        let comments = String(repeating: "#\(String(repeating: "x", count: 998))\n", count: 60)
+        let large = CreateMachineRequest(configuration: "name = 'large'\nmemory = 64\nkernel = '/boot/vmlinuz'\n" + comments)
         while try await Self.metric("ovm_raft_snapshot_index", of: reworded) == 0 {
-            try await Self.write(String(repeating: "x", count: PoolLimits.tagValueBytes - 2), with: usual)
+            _ = try await usual.createMachine(large)
+            _ = try await usual.deleteMachine("large")
         }
 
         pool.kill("charlie")
@@ -95,7 +99,7 @@ struct RewordingTests {
         try done("vm", "stop", "--all", "--force", "--yes")
         try done("vm", "start", "web01")
         // The agents compare their digests after each 1,000 entries.
-        for _ in 0..<11 { try await Self.write("", with: usual) }
+        for _ in 0..<11 { try await Self.write(with: usual) }
 
         let (expected, found) = (try await usual.events(last: 1).events, try await reworded.events(last: 1).events)
         #expect(pool.isRunning("alpha") && pool.isRunning("bravo") && pool.isRunning("charlie"))
