@@ -445,6 +445,31 @@ struct AlertTests {
         #expect(pool.codes.last == Message.alertRebootFailed.code)
     }
 
+    @Test("the alerts about a server's lease, holder and writes outlast its death, and end with its repair", arguments: 0..<3)
+    func keepsAlertsOfDeadServer(fault: Int) throws {
+        var pool = try WatchedPool()
+        let server = pool.scene.state.activeServers[1]
+        switch fault {
+        case 0: pool.report(.renewal(.master), of: server.id)
+        case 1: pool.report(.holder(HolderReport(state: .noWatchdog)), of: server.id, by: .server(server.id))
+        default: try pool.fail(FailedChecks(codes: [FailedChecks.unwritable], repositories: [StorageScene.identity]), on: server)
+        }
+        pool.pass(100, step: 20)
+        let before = pool.codes
+
+        pool.report(.fenced(.leaseEnded), of: server.id)
+        pool.pass(100, step: 20)
+        let during = pool.codes
+        pool.scene.open(server.id, format: 3)
+        pool.repair()
+        pool.report(.renewal(.both), of: server.id)
+        pool.pass(100, step: 20)
+
+        #expect(before.count == 1)
+        #expect(during == before + [Message.alertServerFenced.code])
+        #expect(pool.open.isEmpty)
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

@@ -78,19 +78,22 @@ package struct AlertCauses {
 
     /// The repositories that take no more data, or soon will not.
     private func repositories(_ roots: AlertRoots) -> [AlertFinding] {
-        let open = state.alerts.open
-        let servers = state.activeServers.filter(\.isUp)
+        let servers = state.activeServers
         return state.repositories.values.sorted { $0.id < $1.id }.compactMap { repository in
             let subject = "repository/\(repository.id)/space"
             let name = repository.name
             let object = AlertObject(.repository, name.text)
-            let known = open.first { $0.cause.subject == subject }?.cause.severity
+            let known = state.alerts.listed(subject)
             // A repository that no server sees has not become emptier.
             guard let used = state.space(of: repository)?.usedPercent else { return .unchanged(subject) }
-            if used >= (known == .critical ? Self.full.end : Self.full.begin) {
+            if used >= (known?.severity == .critical ? Self.full.end : Self.full.begin) {
                 return AlertFinding(subject, .critical, .alertRepositoryFull(repository: name), object: object, hold: .seconds(10))
             }
-            let refused = servers.filter { $0.facts?.failedChecks.repositories.contains(repository.place.identity) == true }
+            let refused = servers.filter { server in
+                // The last report of a server that is down keeps it in the alert, but opens none.
+                guard server.isUp || known?.mayName(server) == true else { return false }
+                return server.facts?.failedChecks.repositories.contains(repository.place.identity) == true
+            }
             if !refused.isEmpty {
                 guard !roots.storage.repositories.contains(repository.id) else { return .unchanged(subject) }
                 let message = Message.alertRepositoryUnwritable(repository: name, servers: Message.naming(refused.map(\.name.text)))

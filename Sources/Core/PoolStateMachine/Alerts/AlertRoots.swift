@@ -30,6 +30,21 @@ struct AlertRoots {
     }
 }
 
+extension AlertCause {
+    /// Whether this list of the message has the server. A list that was cut may have any server.
+    func mayName(_ server: Server, in argument: String = "servers") -> Bool {
+        var owner = message
+        var list = message[argument]
+        if case .message(let names)? = list {
+            owner = names
+            list = names["names"]
+        }
+        if case .number(let rest)? = owner["rest"], rest > 0 { return true }
+        guard case .list(let values)? = list else { return false }
+        return values.contains(.text(server.name.text))
+    }
+}
+
 extension PoolState {
     /// The recent events of one kind, the newest first.
     func events(of kind: PoolEventKind, within age: Duration, before time: PoolTime) -> [PoolEvent] {

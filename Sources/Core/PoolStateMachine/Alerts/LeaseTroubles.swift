@@ -34,10 +34,18 @@ struct LeaseTroubles {
         return working.filter { $0.lease.renewal == way && (slots.isSeen(in: $0.facts) || !state.protectedMachines(on: $0.id).isEmpty) }
     }
 
+    /// The servers of an open alert whose lease is unknown now. They stay in the alert, because nobody has seen their repair.
+    private func unknown(in subject: String, or isUnreported: (Server) -> Bool = { _ in false }) -> [Server] {
+        guard state.leaseTerms != nil, let known = state.alerts.listed(subject) else { return [] }
+        return state.activeServers.filter { known.mayName($0) && (!$0.isUp || $0.maintenance.isGoingDown || isUnreported($0)) }
+    }
+
     private func renewing(by way: LeaseRenewal) -> AlertFinding? {
-        let all = servers(renewingBy: way).map(\.name)
-        guard !all.isEmpty else { return nil }
+        guard state.leaseTerms?.slots != nil else { return nil }
         let subject = "lease/\(way.rawValue)"
+        let silent = unknown(in: subject, or: { $0.lease.renewal == nil && $0.lease.holder.state == .ready })
+        let all = (servers(renewingBy: way) + silent).map(\.name).sorted()
+        guard !all.isEmpty else { return nil }
         // A master without the slots finds the beats of no server.
         guard withoutSlots.isEmpty || way != .master else { return .unchanged(subject) }
         let shown = Array(all.prefix(8))
@@ -61,17 +69,21 @@ struct LeaseTroubles {
             guard server.roles.contains(.virtualMachine), state.protection.obstacle(on: server) != nil else { return false }
             return server.lease.holder.state != .ready || !explained.contains(server.id) && !server.isInMaintenance
         }
-        guard let first = unable.first else { return nil }
+        let silent = unknown(in: "lease/holder")
+        guard let first = unable.first else { return silent.isEmpty ? nil : AlertFinding.unchanged("lease/holder") }
+        let all = (unable + silent).map(\.name).sorted()
         let message = Message.alertServersCannotProtect(
-            servers: Message.naming(unable.map(\.name.text)), reason: state.protection.obstacle(on: first))
-        return AlertFinding("lease/holder", .warning, message, extent: unable.count, hold: Self.hold)
+            servers: Message.naming(all.map(\.text)), reason: state.protection.obstacle(on: first))
+        return AlertFinding("lease/holder", .warning, message, extent: all.count, hold: Self.hold)
     }
 
     /// A freeze is usually over when a master learns of it. Only its event is left then.
     private var freezes: AlertFinding? {
         let recent = Set(state.events(of: .serverFrozen, within: Self.freezeMemory, before: time).map(\.object))
+        let silent = Set(unknown(in: "lease/frozen").map(\.id))
         let frozen = state.activeServers.filter { server in
-            recent.contains(server.name.text) || server.isUp && server.lease.holder.isFrozen && server.lease.order == nil
+            if recent.contains(server.name.text) { return true }
+            return (server.isUp || silent.contains(server.id)) && server.lease.holder.isFrozen && server.lease.order == nil
         }
         guard !frozen.isEmpty else { return nil }
         return AlertFinding(

@@ -59,8 +59,7 @@ struct LostRepositories {
         let place = repository.place
         let known = alerts.first { $0.isOpen && $0.cause.subject == subject }?.cause
         // Only the open alert remembers a server whose machines have left it.
-        let named: [MessageValue] = if case .list(let names)? = known?.message["servers"] { names } else { [] }
-        let former = Set(servers.filter { named.contains(.text($0.name.text)) && !$0.isInMaintenance }.map(\.id))
+        let former = Set(servers.filter { known?.mayName($0) == true && !$0.isInMaintenance }.map(\.id))
         let hasSlots = state.leaseTerms?.slots == .repository(place)
         let isNeededByAll = hasSlots && state.protection.isAvailable
         let lacking = servers.filter { server in
