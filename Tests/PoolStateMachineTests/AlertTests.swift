@@ -470,6 +470,25 @@ struct AlertTests {
         #expect(pool.open.isEmpty)
     }
 
+    @Test("a fence for a lost repository is in that alert, until the server stays away", arguments: [false, true])
+    func hasOneAlertForStorageFence(isBack: Bool) throws {
+        var pool = try WatchedPool()
+        pool.storage.see(by: PoolScene.two, isSeen: false)
+        pool.pass(60, step: 10)
+
+        pool.report(.fenced(.storageLost), of: PoolScene.two)
+        if isBack {
+            pool.scene.open(PoolScene.two, format: 3)
+            pool.report(.holder(HolderReport(state: .ready)), of: PoolScene.two, by: .server(PoolScene.two))
+        }
+        pool.pass(60, step: 5)
+
+        #expect(pool.open.map { $0.includes(.alertRepositoryLost(fenced: ["beta"])) } == [true])
+        #expect(pool.messages == 2)
+        pool.pass(600, step: 60)
+        #expect(pool.codes.contains(Message.alertServerFenced.code) != isBack)
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

@@ -2,6 +2,8 @@ import PoolModel
 
 /// The lost servers and repositories. Other causes ask here whether they are only a symptom.
 struct AlertRoots {
+    private static let fenceMemory = Duration.seconds(10)
+
     let state: PoolState
     let starts: StuckStarts
     let servers: LostServers
@@ -10,8 +12,9 @@ struct AlertRoots {
     init(_ state: PoolState, at time: PoolTime) {
         self.state = state
         starts = StuckStarts(state)
-        storage = LostRepositories(state)
-        servers = LostServers(state, starts, lostRepositories: storage.repositories, at: time)
+        let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
+        storage = LostRepositories(state, fences: fences)
+        servers = LostServers(state, starts, storage, fences: fences)
     }
 
     /// Whether machines can use all servers and their storage. Otherwise an alert, or a maintenance, explains each lack of room.

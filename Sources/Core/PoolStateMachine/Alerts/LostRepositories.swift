@@ -12,16 +12,21 @@ struct LostRepositories {
     private(set) var repositories: Set<RepositoryID> = []
     private(set) var machines: Set<VirtualMachineID> = []
     private(set) var serversWithoutSlots: Set<ServerID> = []
+    /// The servers that the pool has fenced for one of these losses.
+    private(set) var fencedServers: Set<ServerID> = []
     /// False while no machine and no lease needs one of the lost repositories.
     private(set) var isNeeded = false
 
     private let state: PoolState
     private let servers: [Server]
+    private let justFenced: Set<String>
     /// The open and the ended alerts of this kind.
     private let alerts: [Alert]
 
-    init(_ state: PoolState) {
+    /// - Parameter fences: the recent events of that kind.
+    init(_ state: PoolState, fences: [PoolEvent]) {
         self.state = state
+        justFenced = Set(fences.filter { $0.message["cause"] == .text(FenceCause.storageLost.rawValue) }.map(\.object))
         servers = state.activeServers.filter { !$0.isWitness }
         alerts = state.alerts.all.filter { $0.cause.message.code == Message.alertRepositoryLost.code }
         var users: [RepositoryID: Set<ServerID>] = [:]
@@ -75,18 +80,25 @@ struct LostRepositories {
         machines.formUnion(waiting.union(known?.machines ?? []))
         if hasSlots || !users.isEmpty || !machines.isEmpty { isNeeded = true }
         if hasSlots { serversWithoutSlots.formUnion(former.union(lacking.map(\.id)).filter { state.servers[$0]?.isUp == true }) }
+        let announced = Set(servers.filter { known?.mayName($0, in: "fenced") == true }.map(\.id))
+        fencedServers.formUnion(announced)
         guard isLost else { return }
         if !lacking.isEmpty, !servers.contains(where: \.isUp) {
             findings.append(.unchanged(subject))
             return
         }
+        let fresh = lacking.filter { $0.lease.fence?.cause == .storageLost || justFenced.contains($0.name.text) }
+        let fenced = announced.union(fresh.map(\.id))
+        fencedServers.formUnion(fenced)
+        let fencedNames = servers.filter { fenced.contains($0.id) }.map(\.name)
         let group = MachineGroup(waiting.compactMap(state.machines.stored))
         let message = Message.alertRepositoryLost(
             repository: repository.name, everywhere: state.isUnreachable(repository), servers: lacking.map(\.name), count: group.count,
-            vms: group.names, slots: isNeededByAll)
+            vms: group.names, fenced: fencedNames, slots: isNeededByAll)
         findings.append(
             AlertFinding(
-                subject, group.isEmpty ? .warning : .critical, message, extent: max(1, lacking.count),
-                object: AlertObject(.repository, repository.name.text), machines: group.numbers, hold: Self.hold))
+                subject, group.isEmpty ? .warning : .critical, message, extent: max(1, lacking.count) + fenced.count,
+                object: AlertObject(.repository, repository.name.text), machines: group.numbers,
+                hold: fenced == announced ? Self.hold : Duration.zero))
     }
 }

@@ -5,7 +5,8 @@ import PoolModel
 struct LostServers {
     /// A server that is down by plan, or that has just joined, gets this time.
     private static let plannedAbsence = Duration.seconds(30 * 60)
-    private static let fenceMemory = Duration.seconds(10)
+    /// The time for a boot after a fence that the alert of a repository names. A longer absence is a fault of its own.
+    private static let returnTime = Duration.seconds(10 * 60)
 
     private(set) var findings: [AlertFinding] = []
     /// The machines whose troubles these findings explain. A machine that runs again is not among them.
@@ -14,19 +15,19 @@ struct LostServers {
     private let state: PoolState
     private let starts: StuckStarts
     /// These have their own alerts.
-    private let lostRepositories: Set<RepositoryID>
+    private let storage: LostRepositories
 
-    init(_ state: PoolState, _ starts: StuckStarts, lostRepositories: Set<RepositoryID>, at time: PoolTime) {
+    init(_ state: PoolState, _ starts: StuckStarts, _ storage: LostRepositories, fences: [PoolEvent]) {
         self.state = state
         self.starts = starts
-        self.lostRepositories = lostRepositories
-        let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
+        self.storage = storage
         for server in state.activeServers {
             if !server.isUp {
                 review(server)
             } else if let event = fences.first(where: { $0.object == server.name.text }),
                 event.message["cause"] != .text(FenceCause.shutDown.rawValue)
             {
+                if storage.fencedServers.contains(server.id), event.message["cause"] == .text(FenceCause.storageLost.rawValue) { continue }
                 // A fenced server can be back before anybody has looked at the state. Only its event is left then.
                 let subject = "server/\(server.id)"
                 findings.append(
@@ -47,7 +48,7 @@ struct LostServers {
             })
         let others = freed.subtracting(stuck.numbers).compactMap(state.machines.stored)
         let local = state.repositories.values.filter {
-            server.sees($0.place.identity) && state.isUnreachable($0) && !lostRepositories.contains($0.id)
+            server.sees($0.place.identity) && state.isUnreachable($0) && !storage.repositories.contains($0.id)
         }
         let effects = Message.alertServerEffects(
             moved: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement != nil }).names,
@@ -59,11 +60,13 @@ struct LostServers {
         let fault = fault(of: server, hasMachines: !bound.isEmpty, effects.arguments.isEmpty ? .empty : effects)
         // A machine that is down must not wait for the end of a planned absence.
         if fault.hold < Self.plannedAbsence { machines.formUnion(bound + stuck.numbers) }
+        let isOfStorage = server.lease.fence?.cause == .storageLost && storage.fencedServers.contains(server.id)
+        let isSymptom = isOfStorage && stuck.isEmpty && bound.isEmpty
         let affected = Set(others.map { $0.machine.id } + bound + stuck.numbers)
         findings.append(
             AlertFinding(
                 "server/\(server.id)", stuck.isEmpty ? fault.severity : .critical, fault.message, extent: 1 + stuck.count + local.count,
-                object: AlertObject(.server, server.name.text), machines: Array(affected), hold: fault.hold))
+                object: AlertObject(.server, server.name.text), machines: Array(affected), hold: isSymptom ? Self.returnTime : fault.hold))
     }
 
     /// The hold times outlast a fence with the normal lease, so a power cut is one message.
