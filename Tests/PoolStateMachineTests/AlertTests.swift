@@ -489,6 +489,19 @@ struct AlertTests {
         #expect(pool.codes.contains(Message.alertServerFenced.code) != isBack)
     }
 
+    @Test("an unreachable server that goes on asking for its lease has a halted agent", arguments: [false, true])
+    func reportsHaltedAgent(asks: Bool) throws {
+        var pool = try WatchedPool()
+        pool.report(.renewal(.both), of: PoolScene.two)
+
+        pool.scene.reach(PoolScene.two, false)
+        pool.pass(10, step: 5)
+        if !asks { pool.report(.renewal(.none), of: PoolScene.two) }
+        pool.pass(15, step: 5)
+
+        #expect(pool.codes == [asks ? Message.alertAgentHalted.code : Message.alertServerUnreachable.code])
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

@@ -189,8 +189,8 @@ function AlertActions({ alert, mayHandle }) {
   const [{ Dialog, Step, problem }, setState] = useState(/** @type {{ Dialog?: Function, Step?: Function, problem?: Problem }} */ ({}));
   const { object, remedy, acknowledged, muted } = alert;
   const server = object?.kind === "server" ? view.named("servers", object.name) : undefined;
-  const step =
-    server && alert.subject === `server/${server.id}` && mayAct(session, "manager") && !view.blockedReason && stepFor(server, view);
+  const isLost = alert.subject === `server/${server?.id}` && alert.code !== "alert-agent-halted";
+  const step = server && isLost && mayAct(session, "manager") && !view.blockedReason && stepFor(server, view);
   const page = object ? OBJECT_PAGES[object.kind]?.(part(object.name)) : SUBJECT_PAGES[alert.subject.split("/")[0]];
   const reset = () => request("POST", `/alerts/${part(alert.id)}/reset`).catch((refusal) => setState({ problem: refusal }));
   return html`

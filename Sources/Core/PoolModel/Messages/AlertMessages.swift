@@ -5,6 +5,7 @@ extension Message {
     package static let alertAgentBlocked = Message(code: "alert-agent-blocked")
     package static let alertAgentCrashed = Message(code: "alert-agent-crashed")
     package static let alertAgentDown = Message(code: "alert-agent-down")
+    package static let alertAgentHalted = Message(code: "alert-agent-halted")
     package static let alertAgentStopped = Message(code: "alert-agent-stopped")
     package static let alertAuthorityEnds = Message(code: "alert-authority-ends")
     package static let alertCheckFails = Message(code: "alert-check-fails")

@@ -14,7 +14,7 @@ struct AlertRoots {
         starts = StuckStarts(state)
         let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
         storage = LostRepositories(state, fences: fences)
-        servers = LostServers(state, starts, storage, fences: fences)
+        servers = LostServers(state, starts, storage, fences: fences, at: time)
     }
 
     /// Whether machines can use all servers and their storage. Otherwise an alert, or a maintenance, explains each lack of room.

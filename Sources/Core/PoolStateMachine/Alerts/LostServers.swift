@@ -16,11 +16,15 @@ struct LostServers {
     private let starts: StuckStarts
     /// These have their own alerts.
     private let storage: LostRepositories
+    /// The master reports the end of the renewals only after a whole lease. So these servers may be dead, although they seem to renew.
+    private let justLost: Set<String>
 
-    init(_ state: PoolState, _ starts: StuckStarts, _ storage: LostRepositories, fences: [PoolEvent]) {
+    init(_ state: PoolState, _ starts: StuckStarts, _ storage: LostRepositories, fences: [PoolEvent], at time: PoolTime) {
         self.state = state
         self.starts = starts
         self.storage = storage
+        let lease = Duration.milliseconds(state.leaseTerms?.leaseMilliseconds ?? 0)
+        justLost = Set(state.events(of: .serverLost, within: lease + .seconds(5), before: time).map(\.object))
         for server in state.activeServers {
             if !server.isUp {
                 review(server)
@@ -92,6 +96,13 @@ struct LostServers {
         let hold: Duration = isPlanned ? Self.plannedAbsence : .seconds(server.isSessionOpen ? 20 : 60)
         if server.lease.renewal == .storage { return (.warning, .alertAgentDown(server: name), hold) }
         guard server.isSessionOpen else { return (usual, .alertAgentStopped(server: name, effects: effects), hold) }
+        if isHalted(server) { return (usual, .alertAgentHalted(server: name, effects: effects), hold) }
         return (usual, .alertServerUnreachable(server: name, effects: effects), hold)
+    }
+
+    /// Whether an unreachable server still asks the master for its lease.
+    private func isHalted(_ server: Server) -> Bool {
+        guard server.lease.holder.state == .ready, !justLost.contains(server.name.text) else { return false }
+        return server.lease.renewal == .both || server.lease.renewal == .master
     }
 }

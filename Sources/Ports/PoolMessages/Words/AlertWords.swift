@@ -15,6 +15,11 @@ enum AlertWords {
         keep running, and nobody can manage them. => Check its management network, and its agent[: `systemctl status ovm-agent` on \
         {server}].{@server-show {server}}
         """,
+        .alertAgentHalted: """
+        The agent of server {server} has halted, and only renews its lease. The usual cause is a full or broken system disk.{effects} \
+        => Remove the cause that the agent's journal names[ (`journalctl -u ovm-agent` on {server})]. Then restart the agent[: \
+        `systemctl restart ovm-agent`].{@server-show {server}}
+        """,
         .alertAgentStopped: """
         The agent of server {server} was stopped, and has not started again.{effects} \
         => Switch the server on, or start its agent[: `systemctl \
