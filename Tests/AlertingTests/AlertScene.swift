@@ -29,6 +29,7 @@ final class AlertScene: PoolGateway, ClockPort {
         var state = PoolState()
         var seconds: Int64 = 0
         var hasMaster = true
+        var master = AlertScene.alpha
         var losesWrites = false
     }
 
@@ -140,8 +141,10 @@ final class AlertScene: PoolGateway, ClockPort {
 
     func context() -> AnswerContext {
         let hasMaster = facts.withLock { $0.hasMaster }
-        let status = MastershipStatus(isMaster: hasMaster, master: hasMaster ? Self.alpha : nil, term: Term(1))
-        return AnswerContext(answeredBy: Self.alpha, mastership: status, index: .zero, age: hasMaster ? .zero : nil)
+        let master = facts.withLock { $0.master }
+        let status = MastershipStatus(isMaster: hasMaster && master == Self.alpha, master: hasMaster ? master : nil, term: Term(1))
+        return AnswerContext(
+            answeredBy: Self.alpha, mastership: status, index: .zero, age: hasMaster ? .zero : nil, voters: [Self.alpha, Self.beta])
     }
 
     func write(_ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?)

@@ -31,6 +31,23 @@ struct DutyTests {
         #expect(scene.table.all.map(\.unsent) == [[]])
     }
 
+    @Test("a new master continues the hold time of a loss, unless the pool had no master for long", arguments: [3, 15])
+    func continuesHoldTime(election: Int) async throws {
+        let scene = try AlertScene()
+        let duty = scene.duty()
+        scene.facts.withLock { $0.master = AlertScene.beta }
+        scene.reachBeta(false)
+        await scene.pass(17, duty)
+
+        scene.facts.withLock { $0.hasMaster = false }
+        await scene.pass(election, duty)
+        scene.facts.withLock { $0.master = AlertScene.alpha }
+        scene.facts.withLock { $0.hasMaster = true }
+        await scene.pass(1, duty)
+
+        #expect(scene.table.open.count == (election == 3 ? 1 : 0))
+    }
+
     @Test("a failed way is visible, is reported by the other way, and catches up")
     func retries() async throws {
         let scene = try AlertScene()

@@ -56,6 +56,8 @@ package actor AlertDuty: AlertPort {
     private let testThreads = CallThreads(name: "ovm.alerts", most: 4, mostWaiting: 2)
 
     private var watch = AlertWatch()
+    /// The losses that this server saw when it last had a master.
+    private var losses: (subjects: [String], seen: MonotonicInstant) = ([], .zero)
     private var room: (lack: Message?, checked: MonotonicInstant)?
     private var lostMajority: LostMajority
     private var lines: [AlertWay: Line] = [:]
@@ -112,8 +114,9 @@ package actor AlertDuty: AlertPort {
             let findings =
                 causes.of(server, certificateEnd: ends.server, crashes: crashes)
                 + (isMaster ? causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) : [])
+            let losses: [String] = !isMaster && context.voters.contains(server) ? causes.subjectsOfLosses : []
             return (
-                findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
+                losses: losses, findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
                 ways: state.alerts.settings.ways,
                 mayReport: state.refusal(ofFormat: PoolCommand.alerts(.report(present: [], gone: [])).minimumFormat) == nil
             )
@@ -122,7 +125,10 @@ package actor AlertDuty: AlertPort {
         room = seen.room
         let hasMaster = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
         changeOwnAlert { $0.follow(hasMaster: hasMaster, ways: seen.ways, at: now) }
-        let report = watch.report(seen.findings, beside: seen.alerts, at: now.monotonic, time: now.wall)
+        if hasMaster { losses = (subjects: seen.losses, seen: now.monotonic) }
+        // The hold times outlast an election. After a longer time without a master, the causes may be gone.
+        let foreseen = now.monotonic - losses.seen < Self.mostAge ? losses.subjects : []
+        let report = watch.report(seen.findings, beside: seen.alerts, foreseen: foreseen, at: now.monotonic, time: now.wall)
         guard hasMaster, seen.mayReport, let report, await propose(report), case .report(let present, _) = report else { return }
         for cause in present
         where cause.severity != .advice && !seen.alerts.contains(where: { $0.isOpen && $0.cause.subject == cause.subject }) {

@@ -38,6 +38,13 @@ package struct AlertCauses {
         return Array(parts.joined())
     }
 
+    /// The subjects of the lost servers, repositories and guests. A voter counts their hold times, because it may be the next master.
+    package var subjectsOfLosses: [String] {
+        let roots = AlertRoots(state, at: time)
+        let findings = roots.servers.findings + roots.storage.findings + MachineTroubles(roots: roots, time: time).losses
+        return findings.filter { $0.hold != nil }.map(\.cause.subject)
+    }
+
     /// The findings that only a server itself can make.
     ///
     /// - Parameter crashes: the number of recent crashes of its agent.

@@ -20,7 +20,7 @@ package struct AlertFinding: Hashable, Sendable {
 
 /// Compares the present causes with the open alerts, and reports the differences that last.
 ///
-/// A watch stores nothing for good. A new master begins all hold times again, and sends nothing twice because of that.
+/// A watch stores nothing for good. A new master continues the hold times that it has foreseen, and begins the others again.
 package struct AlertWatch: Sendable {
     /// An alert ends when its cause has been gone for this time.
     package static let endHold = Duration.seconds(10)
@@ -36,14 +36,19 @@ package struct AlertWatch: Sendable {
 
     /// Returns the report that is due, or nil. It is due again until the list has it.
     ///
-    /// - Parameter alerts: the open and the ended alerts that this watch is responsible for.
-    package mutating func report(_ findings: [AlertFinding], beside alerts: [Alert], at now: MonotonicInstant, time: PoolTime)
+    /// - Parameters:
+    ///   - alerts: the open and the ended alerts that this watch is responsible for.
+    ///   - foreseen: the subjects of present causes that another server must report. Their hold times run here too.
+    package mutating func report(
+        _ findings: [AlertFinding], beside alerts: [Alert], foreseen: [String] = [], at now: MonotonicInstant, time: PoolTime
+    )
         -> AlertCommand?
     {
         let open = alerts.filter(\.isOpen).map(\.cause)
         let listed = Dictionary(open.map { ($0.subject, $0) }) { first, _ in first }
         let (wereDiffering, wereMissing) = (differing, missing)
         (differing, missing) = ([:], [:])
+        for subject in foreseen { differing[subject] = wereDiffering[subject] ?? (instant: now, time: time, known: nil) }
         var present: [AlertCause] = []
         // One entry of the log has room for the largest cause, but not for many of that size.
         var machinesLeft = PoolLimits.machines

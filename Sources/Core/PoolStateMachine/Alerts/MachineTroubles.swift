@@ -9,8 +9,10 @@ struct MachineTroubles {
     private var state: PoolState { roots.state }
 
     var findings: [AlertFinding] {
-        (stuck + [crashes, failures, copies, endedProtection, brokenRules(.hard), brokenRules(.soft)]).compactMap(\.self)
+        losses + [copies, endedProtection, brokenRules(.hard), brokenRules(.soft)].compactMap(\.self)
     }
+
+    var losses: [AlertFinding] { (stuck + [crashes, failures]).compactMap(\.self) }
 
     private var stuck: [AlertFinding?] {
         func isProtected(_ stored: StoredMachine) -> Bool {
