@@ -48,6 +48,24 @@ struct DutyTests {
         #expect(scene.table.open.count == (election == 3 ? 1 : 0))
     }
 
+    @Test("an alert that grows each second is sent once a minute, and at once when it gets more severe")
+    func pacesGrowth() async throws {
+        let scene = try AlertScene()
+        let duty = scene.duty()
+        scene.useBothWays()
+        var sentAt: [Int] = []
+
+        for second in 1...70 {
+            let cause = AlertCause("crashes", second < 65 ? .warning : .critical, .foreign("crash"), extent: second)
+            scene.facts.withLock { $0.seconds += 1 }
+            scene.apply(.alerts(.report(present: [cause], gone: [])), by: .server(AlertScene.alpha))
+            await duty.deliver(by: .mail)
+            if try !scene.received().isEmpty { sentAt.append(second) }
+        }
+
+        #expect(sentAt == [1, 61, 65])
+    }
+
     @Test("a failed way is visible, is reported by the other way, and catches up")
     func retries() async throws {
         let scene = try AlertScene()

@@ -31,6 +31,7 @@ package actor AlertDuty: AlertPort {
         var values: [String] = []
         var pause = Duration.zero
         var retry = MonotonicInstant.zero
+        var recent = RecentLetters()
         /// A delivery that the log does not have yet. Only this report is repeated, not the message.
         var unreported: AlertCommand?
     }
@@ -182,13 +183,16 @@ package actor AlertDuty: AlertPort {
         line.unreported = nil
         let own = lostMajority.alert(of: desk.server, ways: settings.ways).flatMap { $0.unsent.contains(way) ? $0 : nil }
         let waiting = (own.map { [$0] } ?? []) + (desk.isMaster ? desk.table.unsent(by: way) : [])
-        guard !waiting.isEmpty, clock.now().monotonic >= line.retry else { return }
+        let now = clock.now().monotonic
+        let recent = line.recent
+        guard now >= line.retry, own != nil || waiting.contains(where: { recent.isDue($0, at: now) }) else { return }
         let letter = AlertLetter(pool: desk.pool, server: desk.server, fitting: waiting)
         let delivery = await courier.send(letter, by: way, settings, at: clock.now().wall, within: Self.sendTimeout, on: threads)
         guard !Task.isCancelled else { return }
         if let failure = delivery.failure, line.pause == .zero { log.error("\(failure.words)") }
         line.pause = delivery.isSent ? .zero : min(max(line.pause * 2, Self.retries.lowerBound), Self.retries.upperBound)
         line.retry = clock.now().monotonic + line.pause
+        if delivery.isSent { line.recent.note(letter.alerts, at: now) }
         if delivery.isSent, let own { changeOwnAlert { $0.noteSent(own, by: way) } }
         let through = delivery.isSent ? letter.alerts.last?.revision ?? 0 : 0
         guard desk.isMaster, through > 0 || delivery.failure != desk.table.failures[way] else { return }
