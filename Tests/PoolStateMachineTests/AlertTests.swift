@@ -502,6 +502,18 @@ struct AlertTests {
         #expect(pool.codes == [asks ? Message.alertAgentHalted.code : Message.alertServerUnreachable.code])
     }
 
+    @Test("a repository that takes no writes is not lost because another one hangs")
+    func separatesUnwritableFromSilent() throws {
+        var pool = try WatchedPool()
+        let server = pool.scene.state.activeServers[0]
+        let checks = FailedChecks(codes: [FailedChecks.unwritable], repositories: [StorageScene.identity])
+
+        try pool.fail(checks.adding(silent: [UniqueIdentifier(high: 400, low: 2)]), on: server)
+        pool.pass(100, step: 20)
+
+        #expect(pool.codes == [Message.alertRepositoryUnwritable.code])
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

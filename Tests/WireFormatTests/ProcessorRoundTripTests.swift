@@ -86,7 +86,10 @@ struct ProcessorRoundTripTests {
 
     @Test(
         "the failed checks of a server are kept in a snapshot, change the digest, and add no event",
-        arguments: [FailedChecks(codes: ["no-bridge", "a-future-code"]), FailedChecks(repositories: [UniqueIdentifier(high: 1, low: 2)])])
+        arguments: [
+            FailedChecks(codes: ["no-bridge", "a-future-code"]), FailedChecks(repositories: [UniqueIdentifier(high: 1, low: 2)]),
+            FailedChecks(silent: [UniqueIdentifier(high: 1, low: 2)]),
+        ])
     func roundTripsFailedChecks(_ failed: FailedChecks) throws {
         var state = try Self.state(nil)
         var facts = try #require(state.servers[ServerID(1)]?.facts)

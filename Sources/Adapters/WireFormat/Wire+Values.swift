@@ -123,6 +123,7 @@ extension WireFacts {
         networkFaults = facts.networkFaults.map { fault in .with { ($0.network, $0.cause) = (fault.network.text, fault.cause) } }
         failedChecks = facts.failedChecks.codes
         failedRepositories = facts.failedChecks.repositories.map { WireUuid($0) }
+        silentRepositories = facts.failedChecks.silent.map { WireUuid($0) }
     }
 
     func model() throws(WireError) -> PoolModel.ServerFacts {
@@ -149,7 +150,8 @@ extension WireFacts {
             domainTypes: try WireField.domainTypes(domainTypes, "facts.domain_types"),
             hypervisor: hypervisor, processor: hasProcessor ? try processor.model() : nil,
             repositories: try repositories.converted { (wire) throws(WireError) in try wire.model() })
-        facts.failedChecks = FailedChecks(codes: failedChecks, repositories: failedRepositories.map(\.model))
+        facts.failedChecks = FailedChecks(
+            codes: failedChecks, repositories: failedRepositories.map(\.model), silent: silentRepositories.map(\.model))
         guard facts.failedChecks.isWellFormed else { throw .outOfRange("facts.failed_checks") }
         if hasSlowWriteMilliseconds {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))

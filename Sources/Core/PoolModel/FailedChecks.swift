@@ -4,6 +4,8 @@ package struct FailedChecks: Hashable, Sendable {
     package let codes: [String]
     /// The identities of the repositories to which the server cannot write, sorted.
     package let repositories: [UniqueIdentifier]
+    /// Those of them that hang, sorted.
+    package let silent: [UniqueIdentifier]
 
     package static let none = FailedChecks()
     /// The code for a repository that hangs. Its last sighting stays in the facts for a minute.
@@ -13,15 +15,17 @@ package struct FailedChecks: Hashable, Sendable {
     package static let unusableDisk = "data-directory-unusable"
     package static let inactiveHolder = "lease-holder-inactive"
 
-    package init(codes: [String] = [], repositories: [UniqueIdentifier] = []) {
+    package init(codes: [String] = [], repositories: [UniqueIdentifier] = [], silent: [UniqueIdentifier] = []) {
         self.codes = Set(codes).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
-        self.repositories = Set(repositories).sorted()
+        self.repositories = Set(repositories + silent).sorted()
+        self.silent = Set(silent).sorted()
     }
 
     package func adding(silent identities: [UniqueIdentifier]) -> FailedChecks {
-        identities.isEmpty ? self : FailedChecks(codes: codes + [Self.silence], repositories: repositories + identities)
+        identities.isEmpty ? self : FailedChecks(codes: codes + [Self.silence], repositories: repositories, silent: silent + identities)
     }
 
+    var listedRepositories: Int { repositories.count + silent.count }
     package var isEmpty: Bool { codes.isEmpty && repositories.isEmpty }
 
     /// Whether the lists are within the limits of a pool, and each code has only `[a-z0-9-]`. Codes reach the terminals of operators.

@@ -132,7 +132,7 @@ package struct ServerFacts: Hashable, Sendable {
         }
         let roots = storageRoots.reduce(0) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
         return cards + bridges + roots + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
-            + (repositories.count * 2 + failedChecks.repositories.count) * perItem
+            + (repositories.count * 2 + failedChecks.listedRepositories) * perItem
             + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }
             + networkFaults.reduce(0) { $0 + $1.cause.utf8.count + 2 * perItem }
     }
