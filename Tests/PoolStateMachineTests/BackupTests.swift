@@ -63,6 +63,20 @@ import Testing
         }
     }
 
+    @Test("a target on the disk of one server has advice", arguments: [false, true])
+    func advisesAgainstLocalTarget(isShared: Bool) throws {
+        var scene = try PoolScene(servers: 2)
+        let access = BackupAccess(address: "/mnt/nas", key: "very-secret")
+        var target = BackupTargetDefinition(name: try #require(BackupName("nas")), access: access, identity: "a")
+        target.folder = BackupFolder(path: "/mnt/nas", isShared: isShared)
+
+        scene.apply(.backup(.putTarget(target, isNew: true)))
+
+        let findings = AlertCauses(scene.state, at: scene.state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: .zero)
+        let advice = findings.map(\.cause).filter { $0.severity == .advice }.map(\.message.code)
+        #expect(advice.contains(Message.alertBackupTargetsLocal.code) != isShared)
+    }
+
     @Test("a slot runs once, missed slots run once, and a clock that was far ahead does not stop the plan")
     func runsSlots() throws {
         var pool = try Pool()

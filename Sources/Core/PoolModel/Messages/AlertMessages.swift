@@ -8,6 +8,7 @@ extension Message {
     package static let alertAgentHalted = Message(code: "alert-agent-halted")
     package static let alertAgentStopped = Message(code: "alert-agent-stopped")
     package static let alertAuthorityEnds = Message(code: "alert-authority-ends")
+    package static let alertBackupTargetsLocal = Message(code: "alert-backup-targets-local")
     package static let alertCheckFails = Message(code: "alert-check-fails")
     package static let alertDeliveryFails = Message(code: "alert-delivery-fails")
     package static let alertGuestsCrashed = Message(code: "alert-guests-crashed")

@@ -6,7 +6,7 @@ struct PoolAdvice {
 
     let state: PoolState
 
-    var findings: [AlertFinding] { [idlePool, missingPlans, missingRecipients, unfinishedMaintenance].compactMap(\.self) }
+    var findings: [AlertFinding] { [idlePool, missingPlans, localTargets, missingRecipients, unfinishedMaintenance].compactMap(\.self) }
 
     /// Machines that have failed, or wait for their start, have other alerts.
     private var idlePool: AlertFinding? {
@@ -18,6 +18,13 @@ struct PoolAdvice {
     private var missingPlans: AlertFinding? {
         let group = MachineGroup(state.machinesWithoutBackupPlan(seenBy: .everything))
         return group.finding("backups/unplanned", .advice, .alertNoBackupPlan(count: group.count, vms: group.names), hold: Self.hold)
+    }
+
+    private var localTargets: AlertFinding? {
+        let local = state.backups.targetsInOrder.map(\.definition).filter { !$0.isReadOnly && $0.folder?.isShared == false }
+        guard let first = local.first else { return nil }
+        let message = Message.alertBackupTargetsLocal(count: local.count, targets: Message.naming(local.map(\.name.text)))
+        return AlertFinding("backups/local", .advice, message, object: AlertObject(.target, first.name.text), hold: Self.hold)
     }
 
     private var missingRecipients: AlertFinding? {

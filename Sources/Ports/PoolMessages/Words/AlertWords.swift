@@ -29,6 +29,10 @@ enum AlertWords {
         The pool's certificate authority {days?expires in {days} {days>1?days|day}|has expired}. Clients reject all servers after its \
         end. => Replace the authority[: `ovm pool authority rotate`].
         """,
+        .alertBackupTargetsLocal: """
+        {count>1?{count} backup targets seem|A backup target seems} to be on a server's own disk: {targets}. Other servers cannot use \
+        such a target, and its backups are lost with that server. => Use a target on NFS, SFTP or S3[: `ovm backup target create --help`].
+        """,
         .alertCheckFails:
             "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|[Run `ovm doctor` there|Check these servers].}",
         .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
