@@ -5,6 +5,17 @@ import Testing
 
 @Suite("Text for people")
 struct TextTests {
+    @Test("the status of a pool with a lost repository counts the waiting machines apart, and repeats no reason")
+    func showsLostRepository() {
+        var machines = MachineCountsDocument(total: 30, byStatus: ["Running": 30])
+        machines.waitingForDisks = 28
+        let slots = FindingDocument(cause: "No slots.", code: "slots-unusable")
+        let room = RoomDocument(mayFail: false, hasRoom: true, keepsMajority: true, findings: [slots], servers: [], checkedAt: 1)
+
+        #expect(PoolText.line(of: machines) == "30 (2 Running, 28 waiting for disks)")
+        #expect(CapacityText.verdict(of: room, without: slots.cause) == ["no (see high availability)"])
+    }
+
     @Test("a column is as wide as its widest cell, and no line ends with blanks")
     func alignsColumns() {
         var table = TextTable([.init("NAME"), .init("MEMORY", .right), .init("SERVER")])

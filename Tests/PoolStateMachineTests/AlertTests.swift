@@ -514,6 +514,21 @@ struct AlertTests {
         #expect(pool.codes == [Message.alertRepositoryUnwritable.code])
     }
 
+    @Test("a machine without its repository is counted as waiting, and gets no advice about room")
+    func advisesNoRoomForLostRepository() throws {
+        var pool = try WatchedPool()
+        _ = try pool.runWithDisk("web")
+        let sound = PoolView(pool.scene.state, seenBy: .everything)
+
+        for server in pool.scene.state.activeServers { pool.storage.see(by: server.id, isSeen: false) }
+
+        let lost = PoolView(pool.scene.state, seenBy: .everything)
+        let room = lost.roomForOneFailure()
+        #expect(sound.countWaitingForDisks() == 0 && lost.countWaitingForDisks() == 1)
+        #expect(sound.shortage(in: room)?.code == Message.roomIsLacking.code)
+        #expect(lost.shortage(in: room)?.code == Message.machineDoesNotFit.code)
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

@@ -29,6 +29,8 @@ extension PoolDocument {
     /// With the figures that the document of a former state lacks.
     package init(present state: PoolView, _ pool: PoolSummary) {
         self.init(state, pool)
+        let waiting = state.countWaitingForDisks()
+        machines.waitingForDisks = waiting == 0 ? nil : waiting
         openAlerts = state.troubleCount
         alertsChangedAt = state.alertsChangedAt.number
         if state.formatVersion >= BackupLimits.format { machinesWithoutBackupPlan = state.machinesWithoutBackupPlan }

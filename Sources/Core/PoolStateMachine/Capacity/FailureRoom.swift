@@ -95,6 +95,13 @@ extension PoolView {
         state.roomLost(by: entry).map { shown($0, isNew: { $0.number >= state.nextMachine }) }
     }
 
+    /// The message of a room. More room does not help a machine whose repository is lost, so its cause goes without that advice.
+    package func shortage(in room: FailureRoom) -> Message? {
+        let named = room.servers.compactMap(\.misfits.first).first.flatMap { machine($0.machine) }
+        let awaited = named.map { awaitedRepositories(of: $0) } ?? []
+        return awaited.isEmpty ? room.message : room.cause
+    }
+
     /// Whether the pool starts any machine on another server after a failure.
     package var restartsAfterFailures: Bool { state.leaseTerms != nil }
 

@@ -41,6 +41,12 @@ extension PoolView {
     /// Whether no working server reaches the repository.
     package func isUnreachable(_ repository: Repository) -> Bool { state.isUnreachable(repository) }
 
+    /// The number of visible machines that have the status Running, but wait for a lost repository.
+    package func countWaitingForDisks() -> Int {
+        let candidates = state.activeServers.filter { !state.reachesEverything($0) }.flatMap { state.machines(on: $0.id) }
+        return candidates.compactMap(storedMachine).count { $0.status == .running && !awaitedRepositories(of: $0.machine).isEmpty }
+    }
+
     /// The lost repositories for which a machine waits. A CD does not count: the guest works without it.
     package func awaitedRepositories(of machine: VirtualMachine) -> [RepositoryID] {
         state.unreachedDisks(of: machine).filter(\.isWritten).map(\.repository)

@@ -201,6 +201,7 @@ package struct ServerCountsDocument: APIObject {
 package struct MachineCountsDocument: APIObject {
     package var total: Int
     package var byStatus: [String: Int]
+    package var waitingForDisks: Int?
 
     package static let schema = SchemaNotes(
         "MachineCounts", "The numbers of virtual machines, in total and for each status.",
@@ -209,6 +210,7 @@ package struct MachineCountsDocument: APIObject {
             Field(
                 "byStatus", .machineStatus,
                 "The number of machines for each status, such as `Running`. A status without machines is absent."),
+            Field("waitingForDisks", "The number of `Running` machines whose repository is lost; absent if there is none."),
         ])
 
     package init(total: Int, byStatus: [String: Int]) {

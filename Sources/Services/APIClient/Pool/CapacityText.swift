@@ -3,10 +3,14 @@ package import APIDocuments
 /// The room for one failure and the balance of the load, as text for people.
 package enum CapacityText {
     /// The answer to "may one server fail?", then one line for each reason.
-    package static func verdict(of room: RoomDocument) -> [String] {
+    ///
+    /// - Parameter known: a reason that the reader has just read.
+    package static func verdict(of room: RoomDocument, without known: String? = nil) -> [String] {
         let unprotected = room.servers.reduce(0) { $0 + $1.unprotectedCount }
         let note = unprotected == 0 ? "" : " (\(QuantityText.count(unprotected, "virtual machine")) without protection would wait for it)"
-        return [room.mayFail ? "yes" + note : "no"] + room.findings.map { $0.cause.followed(by: $0.remedy) }
+        let findings = room.findings.filter { $0.cause != known }
+        let refusal = findings.count < room.findings.count ? "no (see high availability)" : "no"
+        return [room.mayFail ? "yes" + note : refusal] + findings.map { $0.cause.followed(by: $0.remedy) }
     }
 
     package static func report(of room: RoomDocument) -> CapacityReport {

@@ -11,7 +11,6 @@ package enum PoolText {
 
     package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument?, alerts: [AlertDocument]) -> PropertyList {
         let pool = answered.document
-        let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
         var list = PropertyList()
         list.add("pool", "\(pool.name) (\(pool.id))")
         list.add("address", pool.address.map { "\($0.url) (held by \($0.server ?? "no server"))" })
@@ -24,21 +23,34 @@ package enum PoolText {
             list.add("alerts", "none")
         }
         AlertText.add(alerts, to: &list)
-        list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
+        list.add("virtual machines", line(of: pool.machines))
         list.add(
             "backups",
             pool.machinesWithoutBackupPlan.flatMap { count in
                 guard count > 0 else { return pool.machines.total == 0 ? nil : "all virtual machines have a plan" }
                 return "\(QuantityText.count(count, "virtual machine")) without a plan (`ovm backup status`)"
             })
-        list.add("high availability", pool.highAvailability.map(ProtectionText.line))
+        list.add("high availability", pool.highAvailability.map { line(of: $0, beside: alerts) })
         list.add(
             "memory",
             "\(QuantityText.memory(mebibytes: pool.free.memoryMiB)) of \(QuantityText.memory(mebibytes: pool.capacity.memoryMiB)) free")
         list.add("virtual CPUs", "\(pool.free.virtualCPUs) of \(pool.capacity.virtualCPUs) free")
-        list.add("one server may fail", room.map(CapacityText.verdict) ?? [])
+        list.add("one server may fail", room.map { CapacityText.verdict(of: $0, without: pool.highAvailability?.reason) } ?? [])
         list.add("pool time", QuantityText.time(pool.time))
         return list
+    }
+
+    static func line(of machines: MachineCountsDocument) -> String {
+        var counts = machines.byStatus
+        counts["Running"] = machines.working
+        counts["waiting for disks"] = machines.waitingForDisks
+        let parts = counts.filter { $0.value > 0 }.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }
+        return parts.isEmpty ? "\(machines.total)" : "\(machines.total) (\(parts.joined(separator: ", ")))"
+    }
+
+    private static func line(of availability: AvailabilityDocument, beside alerts: [AlertDocument]) -> String {
+        guard let alert = alerts.first(where: { $0.message == availability.reason }) else { return ProtectionText.line(of: availability) }
+        return "\(availability.status) (see alert \(alert.id))"
     }
 
     package static func properties(of settings: PoolSettingsDocument) -> PropertyList {
@@ -96,4 +108,9 @@ package enum PoolText {
         for tag in tags { table.add([tag.key, tag.value]) }
         return table
     }
+}
+
+extension MachineCountsDocument {
+    /// The machines that run and have their disks.
+    var working: Int { (byStatus["Running"] ?? 0) - (waitingForDisks ?? 0) }
 }

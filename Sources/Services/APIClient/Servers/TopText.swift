@@ -14,7 +14,7 @@ package enum TopText {
     /// One line about the pool, above the tables.
     package static func title(of answered: Answered<PoolDocument>) -> String {
         let pool = answered.document
-        let running = pool.machines.byStatus["Running"] ?? 0
+        let running = pool.machines.working
         return
             "\(pool.name), master \(answered.meta.master ?? "-"): \(pool.servers.reachable) of \(pool.servers.total) servers reachable, "
             + "\(running) of \(pool.machines.total) virtual machines running, \(QuantityText.time(pool.time))"

@@ -88,10 +88,7 @@ extension RoomDocument {
                 })
         }
         let slots = state.obstacleToFencing
-        // More room does not help a machine whose repository is lost, so its cause goes without that advice.
-        let named = room.servers.compactMap(\.misfits.first).first.flatMap { state.machine($0.machine) }
-        let awaited = named.map { state.awaitedRepositories(of: $0) } ?? []
-        let shortage = awaited.isEmpty ? room.message : room.cause
+        let shortage = state.shortage(in: room)
         self.init(
             mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
             findings: [needed.isEmpty ? nil : majority, slots, shortage].compactMap { $0.map(FindingDocument.init) }, servers: servers,

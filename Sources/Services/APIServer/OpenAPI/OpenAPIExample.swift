@@ -54,7 +54,7 @@ enum OpenAPIExample {
         "AddBackupPlan.all", "AddBackupPlan.vms", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addVMs",
         "ChangeBackupPlan.removeVMs", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
         "CreateMachine.tags",
-        "Alert.acknowledged", "Alert.muted", "Machine.waitsForDisks",
+        "Alert.acknowledged", "Alert.muted", "Machine.waitsForDisks", "MachineCounts.waitingForDisks",
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
