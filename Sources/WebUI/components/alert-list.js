@@ -167,12 +167,34 @@ function MuteDialog({ alert, onClose }) {
   `;
 }
 
+/**
+ * The words of an alert and the text between them. The first word with the name of the root is no machine.
+ * @param {API.Alert} alert
+ */
+function piecesOf({ message, machines, object }) {
+  const texts = message.split(/([\w-]+(?:\.+[\w-]+)*)/);
+  const root = object ? texts.indexOf(object.name) : -1;
+  return texts.map((text, place) => ({ text, isMachine: place !== root && object?.kind !== "machine" && machines.includes(text) }));
+}
+
 /** @param {{ alert: API.Alert }} props */
-function Affected({ alert: { machines, machineCount, object } }) {
+function Sentence({ alert }) {
+  const pieces = piecesOf(alert).map(({ text, isMachine }) => (isMachine ? html`<a href=${`/ui/vms/${part(text)}`}>${text}</a>` : text));
+  return html`<b>${pieces}</b>`;
+}
+
+/**
+ * The machines that the sentence does not name.
+ * @param {{ alert: API.Alert }} props
+ */
+function Affected({ alert }) {
   const [most, setMost] = useState(MOST_NAMES);
+  const named = new Set(piecesOf(alert).filter((piece) => piece.isMachine).map((piece) => piece.text));
+  const machines = alert.machines.filter((name) => !named.has(name));
+  const machineCount = alert.machineCount - named.size;
   const shown = machines.slice(0, most);
   const more = `and ${digits(machineCount - shown.length)} more`;
-  return shown.length > 0 && object?.kind !== "machine" && html`
+  return shown.length > 0 && alert.object?.kind !== "machine" && html`
     <div class="tag-list">
       ${shown.map((name) => html`<a key=${name} class="label" href=${`/ui/vms/${part(name)}`}>${name}</a>`)}
       ${machines.length > most
@@ -220,7 +242,7 @@ function AlertRow({ alert, mayHandle, hasPast }) {
     <li data-tone=${muted ? "quiet" : look.tone} data-subject=${alert.subject}>
       <${Status} status=${look} />
       <div class="alert-text">
-        <b>${alert.message}</b>
+        <${Sentence} alert=${alert} />
         ${!endedAt && alert.remedy?.text && html`<p class="note">${alert.remedy.text}</p>`}
         <${Affected} alert=${alert} />
         ${acknowledged && html`

@@ -56,7 +56,7 @@ def test_an_answer_is_green_only_for_good_news(screen):
 
 def test_an_alert_is_acknowledged_muted_and_reset(screen):
     lost = {"id": 1, "severity": "critical", "subject": "repository/1", "code": "alert-repository-lost", "arguments": {},
-            "message": "Lost.", "since": TIME, "unsent": [], "machines": ["web01"], "machineCount": 1}
+            "message": "Lost: web01.", "since": TIME, "unsent": [], "machines": ["web01", "web02"], "machineCount": 2}
     advice = lost | {"id": 2, "severity": "advice", "subject": "delivery", "message": "Nowhere."}
     marks, sent = {}, []
 
@@ -75,6 +75,8 @@ def test_an_alert_is_acknowledged_muted_and_reset(screen):
     screen.page.route("**/v1/alerts/1/*", handle)
     page = screen.open()
     expect(page.locator(".urgent li")).to_have_count(1)
+    expect(page.locator(".urgent b a")).to_have_text(["web01"])
+    expect(page.locator(".urgent .tag-list a")).to_have_text(["web02"])
     for word, place, text in (("Acknowledge", ".urgent", "Acknowledged by anna"), ("Mute", ".heading", "1 open alert, 1 muted")):
         page.locator(".urgent").get_by_role("button", name=word, exact=True).click()
         page.get_by_label("Reason").fill("cable")
