@@ -529,6 +529,15 @@ struct AlertTests {
         #expect(lost.shortage(in: room)?.code == Message.machineDoesNotFit.code)
     }
 
+    @Test("a cause finds exactly its machines", arguments: [[], [3], [6, 1, 4, 2]] as [[UInt64]])
+    func findsMachines(numbers: [UInt64]) {
+        let cause = AlertCause("a", .warning, .foreign("x"), machines: numbers.map { VirtualMachineID($0) })
+
+        let found = (UInt64(1)...7).filter { cause.affects(VirtualMachineID($0)) }
+
+        #expect(found == numbers.sorted())
+    }
+
     @Test("the list is bounded")
     func isBounded() throws {
         var scene = try PoolScene()

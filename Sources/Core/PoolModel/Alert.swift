@@ -62,7 +62,18 @@ package struct AlertCause: Hashable, Sendable {
     package func isWorse(than former: AlertCause) -> Bool {
         guard severity != .advice else { return false }
         if object?.kind == .server, former.object != nil, object != former.object { return true }
-        return severity > former.severity || extent > former.extent || !Set(former.machines).isSuperset(of: machines)
+        return severity > former.severity || extent > former.extent || !machines.allSatisfy(former.affects)
+    }
+
+    /// A binary search, because callers ask for each machine of the pool.
+    package func affects(_ machine: VirtualMachineID) -> Bool {
+        var low = 0
+        var high = machines.count
+        while low < high {
+            let middle = (low + high) / 2
+            if machines[middle] < machine { low = middle + 1 } else { high = middle }
+        }
+        return low < machines.count && machines[low] == machine
     }
 }
 

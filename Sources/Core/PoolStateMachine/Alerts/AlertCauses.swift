@@ -68,7 +68,8 @@ package struct AlertCauses {
 
     /// The alerts that this server opens and ends: its own ones, and as the master all that belong to no other server.
     package func alerts(watchedBy server: ServerID, isMaster: Bool) -> [Alert] {
-        guard isMaster else { return state.alerts.all.filter { Self.ownSubjects(of: server).contains($0.cause.subject) } }
+        let own = Self.ownSubjects(of: server)
+        guard isMaster else { return state.alerts.all.filter { own.contains($0.cause.subject) } }
         let foreign = Set(state.activeServers.filter { $0.id != server }.flatMap { Self.ownSubjects(of: $0.id) })
         return state.alerts.all.filter { !foreign.contains($0.cause.subject) }
     }

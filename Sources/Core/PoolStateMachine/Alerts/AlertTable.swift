@@ -88,9 +88,12 @@ package struct AlertTable: Hashable, Sendable {
         let changed = AlertWay.allCases.filter { settings.values(of: $0) != former.values(of: $0) }
         for way in changed { failures[way] = nil }
         // A new recipient learns of all open alerts. Their new revision keeps a delivery to the former one from counting.
-        for alert in all {
+        for position in all.indices {
+            let alert = all[position]
             let unsent = settings.ways.filter { alert.unsent.contains($0) || alert.isOpen && !alert.isQuiet && changed.contains($0) }
-            store(alert, unsent: unsent)
+            revision += 1
+            all[position].revision = revision
+            all[position].unsent = unsent
         }
         context.note(.pool, pool, .settingChanged, .alertSettingsChanged(ways: settings.ways))
     }

@@ -16,6 +16,8 @@ struct LostRepositories {
     private(set) var fencedServers: Set<ServerID> = []
     /// False while no machine and no lease needs one of the lost repositories.
     private(set) var isNeeded = false
+    /// The repositories that no working server reaches. The local ones of a lost server are among them.
+    let unreachable: Set<RepositoryID>
 
     private let state: PoolState
     private let servers: [Server]
@@ -29,10 +31,12 @@ struct LostRepositories {
         justFenced = Set(fences.filter { $0.message["cause"] == .text(FenceCause.storageLost.rawValue) }.map(\.object))
         servers = state.activeServers.filter { !$0.isWitness }
         alerts = state.alerts.all.filter { $0.cause.message.code == Message.alertRepositoryLost.code }
+        let unreachable = Set(state.repositories.values.filter(state.isUnreachable).map(\.id))
+        self.unreachable = unreachable
         var users: [RepositoryID: Set<ServerID>] = [:]
         var waiting: [RepositoryID: Set<VirtualMachineID>] = [:]
         for stored in state.machines.stored {
-            for disk in state.unreachedDisks(of: stored.machine) {
+            for disk in state.unreachedDisks(of: stored.machine, unreachable: unreachable) {
                 let server = stored.machine.placement?.server
                 if let server { users[disk.repository, default: []].insert(server) }
                 if disk.isWritten || server == nil { waiting[disk.repository, default: []].insert(stored.machine.id) }
@@ -48,14 +52,13 @@ struct LostRepositories {
         if machines.contains(machine.id) { return true }
         guard !repositories.isEmpty else { return false }
         return state.volumes(of: machine).contains { volume in
-            guard volume.kind == .disk, repositories.contains(volume.repository) else { return false }
-            return state.repositories[volume.repository].map(state.isUnreachable) ?? false
+            volume.kind == .disk && repositories.contains(volume.repository) && unreachable.contains(volume.repository)
         }
     }
 
     /// Whether the machine was waiting for its disks at an earlier time.
     func hadHit(_ machine: VirtualMachineID, at time: PoolTime) -> Bool {
-        alerts.contains { $0.cause.since <= time + Self.detection && time <= $0.endedAt ?? time && $0.cause.machines.contains(machine) }
+        alerts.contains { $0.cause.since <= time + Self.detection && time <= $0.endedAt ?? time && $0.cause.affects(machine) }
     }
 
     /// - Parameter users: the servers that do not reach the repository, although one of their machines has a volume there.
@@ -93,7 +96,7 @@ struct LostRepositories {
         let fencedNames = servers.filter { fenced.contains($0.id) }.map(\.name)
         let group = MachineGroup(waiting.compactMap(state.machines.stored))
         let message = Message.alertRepositoryLost(
-            repository: repository.name, everywhere: state.isUnreachable(repository), servers: lacking.map(\.name), count: group.count,
+            repository: repository.name, everywhere: unreachable.contains(repository.id), servers: lacking.map(\.name), count: group.count,
             vms: group.names, fenced: fencedNames, slots: isNeededByAll)
         findings.append(
             AlertFinding(

@@ -52,7 +52,7 @@ struct LostServers {
             })
         let others = freed.subtracting(stuck.numbers).compactMap(state.machines.stored)
         let local = state.repositories.values.filter {
-            server.sees($0.place.identity) && state.isUnreachable($0) && !storage.repositories.contains($0.id)
+            storage.unreachable.contains($0.id) && server.sees($0.place.identity) && !storage.repositories.contains($0.id)
         }
         let effects = Message.alertServerEffects(
             moved: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement != nil }).names,

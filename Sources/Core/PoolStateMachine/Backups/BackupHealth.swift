@@ -26,7 +26,9 @@ extension PoolState {
     }
 
     /// One for each target that has backups of the machine, or should have them.
-    fileprivate func standings(of machine: VirtualMachine, at time: PoolTime) -> [BackupStanding] {
+    ///
+    /// - Parameter jobs: the jobs among which to look for the task.
+    fileprivate func standings(of machine: VirtualMachine, jobs: [BackupJob], at time: PoolTime) -> [BackupStanding] {
         let (plans, results) = (backups.plans(of: machine), backups.results(of: machine.id))
         let targets = Set(plans.flatMap(\.definition.targets) + results.map(\.target)).sorted()
         return targets.map { target in
@@ -37,7 +39,7 @@ extension PoolState {
                 if result?.failure.isEmpty == true { result?.failure = doubt }
             }
             let isOverdue = own.contains { time.isFar(from: result?.since ?? $0.ranAt, by: .seconds($0.definition.mostAgeHours * 3_600)) }
-            let job = backups.jobs.first { $0.work.machine == machine.id && $0.target == target }
+            let job = jobs.first { $0.work.machine == machine.id && $0.target == target }
             return BackupStanding(
                 target: target, plans: own.map(\.name), result: result, isOverdue: isOverdue, task: job?.id)
         }
@@ -55,8 +57,10 @@ extension PoolState {
 
     /// No backup of such a plan can become too old, so no other alert would show a wrong tag.
     private var emptyPlansFinding: AlertFinding? {
-        let all = machinesToBackUp()
-        let names = backups.plansInOrder.map(\.definition).filter { $0.isOn && !all.contains(where: $0.selects) }.map(\.name)
+        let empty = backups.plansInOrder.map(\.definition).filter { plan in
+            plan.isOn && !machines.stored.contains { plan.selects($0.machine) && !restores.isTemporary($0.machine.id) }
+        }
+        let names = empty.map(\.name)
         guard !names.isEmpty else { return nil }
         let message = Message.alertBackupPlansEmpty(count: names.count, plans: Array(names.prefix(8)), rest: max(0, names.count - 8))
         return AlertFinding("backup-plans", .warning, message, extent: names.count, hold: .seconds(10))
@@ -65,7 +69,7 @@ extension PoolState {
     /// The causes of alerts about backups. A dead target hits all machines at once, so each kind has one alert for all of them.
     func backupFindings(_ roots: AlertRoots, at time: PoolTime) -> [AlertFinding] {
         guard !backups.targets.isEmpty else { return [] }
-        let all = machinesToBackUp().map { (id: $0.id, standings: standings(of: $0, at: time)) }
+        let all = machinesToBackUp().map { (id: $0.id, standings: standings(of: $0, jobs: [], at: time)) }
         func finding(_ subject: String, _ isHit: (BackupStanding) -> Bool, _ message: (Int, Message) -> Message)
             -> AlertFinding?
         {
@@ -108,7 +112,7 @@ extension PoolView {
     package var machinesToBackUp: [VirtualMachine] { state.machinesToBackUp(seenBy: visibility) }
 
     package func backupStandings(of machine: VirtualMachine, at time: PoolTime) -> [BackupStanding] {
-        state.standings(of: machine, at: time)
+        state.standings(of: machine, jobs: state.backups.jobs, at: time)
     }
 
     /// A take-over, lost or damaged backups, or the failure of a check, the retention or the backup of the pool's description.

@@ -24,14 +24,17 @@ extension PoolState {
     }
 
     /// The volumes of a machine that its server does not reach. For a machine that waits for its start: those that no server reaches.
-    func unreachedDisks(of machine: VirtualMachine) -> [(repository: RepositoryID, isWritten: Bool)] {
+    ///
+    /// - Parameter unreachable: the repositories that no server reaches, if the caller knows them.
+    func unreachedDisks(of machine: VirtualMachine, unreachable: Set<RepositoryID>? = nil) -> [(repository: RepositoryID, isWritten: Bool)]
+    {
         guard !repositories.isEmpty else { return [] }
         let server = machine.placement.flatMap { servers[$0.server] }
         guard server?.isUp ?? machine.waitsForStart else { return [] }
         if let server, reachesEverything(server) { return [] }
         return machine.requirements.disks.compactMap { disk in
             guard let volume = volumes.at(disk.path), let repository = repositories[volume.repository] else { return nil }
-            let isReached = server?.reaches(repository.place) ?? !isUnreachable(repository)
+            let isReached = server?.reaches(repository.place) ?? !(unreachable?.contains(repository.id) ?? isUnreachable(repository))
             return isReached ? nil : (repository: repository.id, isWritten: disk.access.isWritten)
         }
     }
