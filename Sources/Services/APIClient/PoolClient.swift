@@ -51,6 +51,33 @@ package struct PoolClient: Sendable {
         try await send(endpoint.operation, to: endpoint.operation.target(values), body: try Self.encode(body), expected: expected).document
     }
 
+    /// Makes a change that is computed from an object, such as `+10G`, without undoing a change that somebody makes at the same time.
+    ///
+    /// - Parameter change: gets the object, and the version that its request must expect. It runs again after a conflict.
+    package func withNewest<Document: Decodable, Outcome>(
+        _ endpoint: Endpoint<NoBody, Document>, _ name: String, change: (Document, UInt64) async throws(ClientError) -> Outcome
+    ) async throws(ClientError) -> Outcome {
+        var tried: [UInt64] = []
+        while true {
+            let read: (document: Document, response: ClientResponse) = try await send(
+                endpoint.operation, to: endpoint.operation.target([name]))
+            let tag = read.response.headers.first(name: APIHeader.entityTag) ?? ""
+            guard let version = UInt64(tag.dropFirst().prefix(while: \.isNumber)) else {
+                throw .badAnswer(cause: "The pool's answer has no version.")
+            }
+            do throws(ClientError) {
+                return try await change(read.document, version)
+            } catch {
+                guard case .problem(let problem) = error, problem.status == 412 else { throw error }
+                guard !tried.contains(version), tried.count < Self.conflicts else { throw error }
+                tried.append(version)
+            }
+        }
+    }
+
+    /// The limit for the retries of one change. Another writer has succeeded before each of them.
+    private static let conflicts = 16
+
     /// Reads a document with the state that it reflects.
     func readWithMeta<Response: Decodable>(
         _ endpoint: Endpoint<NoBody, Response>, query: APIQuery = [:]

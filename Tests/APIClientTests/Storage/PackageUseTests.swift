@@ -103,4 +103,27 @@ struct PackageUseTests {
             #expect(server.heard.last?.method == .DELETE && server.heard.last?.path == "/v1/vms/web01/disks/xvda")
         }
     }
+
+    @Test("an increase that meets another change adds to the new size")
+    func addsToNewest() async throws {
+        let disks = try [10, 20].map { size in
+            try Self.text(VolumeDocument(name: "data", id: 7, kind: "disk", repository: "OVS", path: "/d", sizeMiB: size, status: "ready"))
+        }
+        let conflict = try Self.text(ProblemDocument(.preconditionFailed, cause: "Changed.", remedy: "Repeat."))
+
+        try await withClient { _, number in
+            switch number {
+            case 0: .answer(status: 200, headers: ["ETag": "\"7-a\""], body: disks[0])
+            case 1: .answer(status: 412, body: conflict)
+            default: .answer(status: 200, headers: ["ETag": "\"9-b\""], body: disks[1])
+            }
+        } claim: { client, server in
+            _ = try await client.withNewest(API.showVolume, "data") { (disk, version) async throws(ClientError) -> VolumeDocument in
+                try await client.changeVolume("data", ChangeVolumeRequest(sizeMiB: disk.sizeMiB + 10), expected: version)
+            }
+
+            #expect(server.heard.compactMap { $0.headers.first(name: "If-Match") } == ["\"7\"", "\"9\""])
+            #expect(server.heard.last?.body.contains("30") == true)
+        }
+    }
 }

@@ -115,4 +115,24 @@ struct VersionTests {
         #expect(try await scene.send("GET", "/v1/vms/web01", headers: ["if-none-match": "*"]).status == 304)
         #expect(try await scene.send("GET", "/v1/vms/web01", headers: ["if-none-match": "x"]).status == 400)
     }
+
+    @Test(
+        "disks, groups and templates have versions, also for a request of several commands",
+        arguments: [("volumes", "sizeMiB"), ("groups", "diskLimitMiB"), ("templates", "memoryMiB")])
+    func guardsSizes(resource: String, key: String) async throws {
+        let storage = try await StorageScene()
+        let scene = storage.scene
+        try await storage.end(try await storage.createMachine(#"{"name": "golden", "memoryMiB": 64, "disks": [{"sizeMiB": 9}]}"#).task)
+        let template = try await scene.send("POST", "/v1/templates", #"{"name": "a", "fromMachine": "golden"}"#)
+        try await storage.end(template.document(TemplateDocument.self).task)
+        try await storage.make(#"{"name": "a", "sizeMiB": 9, "repository": "main"}"#)
+        _ = try await scene.send("POST", "/v1/groups", #"{"name": "a"}"#)
+        let seen = ["if-match": try tag(await scene.send("GET", "/v1/\(resource)/a"))]
+
+        let first = try await scene.send("PATCH", "/v1/\(resource)/a", #"{"name": "b", "\#(key)": 128}"#, headers: seen)
+        let second = try await scene.send("PATCH", "/v1/\(resource)/b", #"{"\#(key)": 128}"#, headers: seen)
+
+        #expect(first.status < 300 && first.headers["ETag"] != nil, "\(first.text)")
+        #expect(second.status == 412, "\(second.text)")
+    }
 }

@@ -9,8 +9,10 @@ extension PoolClient {
         try await call(API.createGroup, body: request)
     }
 
-    package func changeGroup(_ name: String, _ request: ChangeGroupRequest) async throws(ClientError) -> GroupDocument {
-        try await call(API.changeGroup, name, body: request)
+    package func changeGroup(_ name: String, _ request: ChangeGroupRequest, expected: UInt64? = nil) async throws(ClientError)
+        -> GroupDocument
+    {
+        try await call(API.changeGroup, name, body: request, expected: expected)
     }
 
     package func deleteGroup(_ name: String) async throws(ClientError) { _ = try await call(API.deleteGroup, name) }

@@ -23,9 +23,9 @@ extension PoolClient {
     ///
     /// - Returns: the virtual machine, and the task that resizes it if it runs.
     package func changeMachine(
-        _ name: String, _ request: ChangeMachineRequest
+        _ name: String, _ request: ChangeMachineRequest, expected: UInt64? = nil
     ) async throws(ClientError) -> (machine: MachineDocument, task: UInt64?) {
-        try await change(API.changeMachine, name, body: request)
+        try await change(API.changeMachine, name, body: request, expected: expected)
     }
 
     func change(
@@ -35,9 +35,10 @@ extension PoolClient {
     }
 
     func change<Request: Encodable>(
-        _ endpoint: Endpoint<Request, MachineDocument>, _ values: String..., query: APIQuery = [:], body: Request
+        _ endpoint: Endpoint<Request, MachineDocument>, _ values: String..., query: APIQuery = [:], body: Request, expected: UInt64? = nil
     ) async throws(ClientError) -> ChangedMachine {
-        Self.changed(try await send(endpoint.operation, to: endpoint.operation.target(values, query: query), body: try Self.encode(body)))
+        let target = endpoint.operation.target(values, query: query)
+        return Self.changed(try await send(endpoint.operation, to: target, body: try Self.encode(body), expected: expected))
     }
 
     private static func changed(_ answer: (document: MachineDocument, response: ClientResponse)) -> ChangedMachine {

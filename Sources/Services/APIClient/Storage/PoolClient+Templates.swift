@@ -16,8 +16,10 @@ extension PoolClient {
         try await call(API.changeTemplate, name, body: ChangeTemplateRequest(approved: isApproved))
     }
 
-    package func changeTemplate(_ name: String, _ request: ChangeTemplateRequest) async throws(ClientError) -> TemplateDocument {
-        try await call(API.changeTemplate, name, body: request)
+    package func changeTemplate(_ name: String, _ request: ChangeTemplateRequest, expected: UInt64? = nil) async throws(ClientError)
+        -> TemplateDocument
+    {
+        try await call(API.changeTemplate, name, body: request, expected: expected)
     }
 
     /// - Returns: a document with the task that deletes the disks.

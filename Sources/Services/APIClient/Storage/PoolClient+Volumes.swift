@@ -60,8 +60,10 @@ extension PoolClient {
         }
     }
 
-    package func changeVolume(_ name: String, _ request: ChangeVolumeRequest) async throws(ClientError) -> VolumeDocument {
-        try await call(API.changeVolume, name, body: request)
+    package func changeVolume(_ name: String, _ request: ChangeVolumeRequest, expected: UInt64? = nil) async throws(ClientError)
+        -> VolumeDocument
+    {
+        try await call(API.changeVolume, name, body: request, expected: expected)
     }
 
     /// - Returns: a document with the task that deletes the file.

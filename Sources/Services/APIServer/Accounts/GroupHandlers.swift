@@ -53,12 +53,12 @@ struct GroupHandlers: Handlers {
                 let quota = try Self.quota(group.quota, wanted.memoryLimitMiB, wanted.virtualCPULimit, wanted.diskLimitMiB)
                 return (.group(.named(group.name), .setQuota(quota)), group.changedAt)
             }
-            newest = try await writes.lookAfter(written, Self.group(name))
+            newest = try await writes.lookAfter(written, about: .group(name), Self.group(name))
         }
         if let newName {
             let command = PoolCommand.group(try References.group(named: name), .rename(newName))
             let written = try await writes.write(command, for: request.part(newest == nil ? 0 : 1))
-            newest = try await writes.lookAfter(written, Self.group(newName.text))
+            newest = try await writes.lookAfter(written, about: .group(newName.text), Self.group(newName.text))
         }
         guard let newest else { return try await reads.answer(request, Self.group(name)) }
         return Reply(newest.document, newest)

@@ -137,10 +137,13 @@ package struct APIRequest: Sendable {
 
     /// Returns the request for one of several commands that make up this request. Each command needs its own idempotency key.
     ///
-    /// - Parameter number: the position of the command. The first one has the key of the client.
+    /// - Parameter number: the position of the command. The first one has the key of the client. Only that one gets `If-Match`,
+    ///   because it changes the version.
     func part(_ number: Int) -> APIRequest {
-        guard let key = headers[Self.idempotencyKey].flatMap({ UniqueIdentifier($0) }) else { return self }
-        return with(idempotencyKey: UniqueIdentifier(high: key.high, low: key.low ^ UInt64(number)))
+        var request = self
+        if number > 0 { request.headers.remove("if-match") }
+        guard let key = headers[Self.idempotencyKey].flatMap({ UniqueIdentifier($0) }) else { return request }
+        return request.with(idempotencyKey: UniqueIdentifier(high: key.high, low: key.low ^ UInt64(number)))
     }
 
     /// Reads the body, up to `limit` bytes.

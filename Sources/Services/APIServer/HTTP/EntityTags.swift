@@ -79,6 +79,9 @@ enum APISubject: Hashable, Sendable {
     case server(String)
     case task(String)
     case rule(String)
+    case group(String)
+    case volume(String)
+    case template(String)
     case settings
     case pool
 
@@ -100,6 +103,12 @@ enum APISubject: Hashable, Sendable {
             { $0["id"].map { .task($0) } }
         } else if pattern.hasPrefix(API.showRule.operation.pattern) {
             { $0["name"].map { .rule($0) } }
+        } else if pattern == API.showGroup.operation.pattern {
+            { $0["name"].map { .group($0) } }
+        } else if pattern == API.showVolume.operation.pattern {
+            { $0["name"].map { .volume($0) } }
+        } else if pattern == API.showTemplate.operation.pattern {
+            { $0["name"].map { .template($0) } }
         } else if pattern == API.showSettings.operation.pattern {
             { _ in .settings }
         } else if pattern == API.showPool.operation.pattern {
@@ -118,6 +127,9 @@ extension PoolView {
         case .server(let text): ServerName(text).flatMap { server(named: $0)?.changedAt }
         case .task(let text): UInt64(text).flatMap { self.task(TaskID($0))?.changedAt }
         case .rule(let text): ruleIfAny(atPath: text)?.changedAt
+        case .group(let text): GroupName(text).flatMap { self.group(named: $0)?.changedAt }
+        case .volume(let text): VolumeName(text).flatMap { self.volume(named: $0)?.changedAt }
+        case .template(let text): TemplateName(text).flatMap { self.template(named: $0)?.changedAt }
         case .settings: pool == nil ? nil : settings.changedAt
         // No write changes the pool as a whole. Only the digest of its document distinguishes two states.
         case .pool: pool == nil ? nil : LogIndex(1)

@@ -121,7 +121,8 @@ struct TemplateHandlers: Handlers {
             }.document
         }
         let written = try await writes.write(command, for: request)
-        let read = try await writes.lookAfter(written, Self.template(edit.name?.text ?? name))
+        let present = edit.name?.text ?? name
+        let read = try await writes.lookAfter(written, about: .template(present), Self.template(present))
         return Reply(read.document, read)
     }
 

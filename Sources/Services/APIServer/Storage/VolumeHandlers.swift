@@ -74,7 +74,7 @@ struct VolumeHandlers: Handlers {
         for (number, change) in changes.enumerated() {
             let written = try await writes.write(.volume(try References.volume(named: name), change), for: request.part(number))
             if case .rename(let new) = change { name = new.text }
-            newest = (try await writes.lookAfter(written, Self.volume(name, after: written)), written.result)
+            newest = (try await writes.lookAfter(written, about: .volume(name), Self.volume(name, after: written)), written.result)
         }
         guard let newest else { return try await reads.answer(request, Self.volume(name)) }
         guard case .task(let task) = newest.result else { return Reply(newest.read.document, newest.read) }

@@ -112,18 +112,25 @@ struct GroupCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                func present(_ limit: Int?, _ option: String) throws -> Int {
-                    if let limit, limit > 0 { return limit }
-                    throw ClientError.badRequest(cause: "Group \"\(group)\" has no limit for \(option) to raise. Enter the size without +.")
+                let changed = try await client.withNewest(API.showGroup, group) {
+                    (present, version) async throws(ClientError) -> GroupDocument in
+                    let memory = try newLimit(limits.memory, from: present.memoryLimitMiB, "--memory")
+                    let disk = try newLimit(limits.disk, from: present.diskLimitMiB, "--disk")
+                    let request = ChangeGroupRequest(
+                        name: name, memoryLimitMiB: memory, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: disk)
+                    return try await client.changeGroup(group, request, expected: version)
                 }
-                let memory = try await limits.memory?.mebibytes { try await present(client.group(group).memoryLimitMiB, "--memory") }
-                let disk = try await limits.disk?.mebibytes { try await present(client.group(group).diskLimitMiB, "--disk") }
-                let request = ChangeGroupRequest(
-                    name: name, memoryLimitMiB: memory, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: disk
-                )
-                let changed = try await client.changeGroup(group, request)
                 try console.show(changed) { AccountText.properties(of: changed) }
             }
+        }
+
+        private func newLimit(_ change: SizeChange?, from present: Int?, _ option: String) throws(ClientError) -> Int? {
+            guard let change else { return nil }
+            let limit = present ?? 0
+            guard limit > 0 || !change.isRelative else {
+                throw .badRequest(cause: "Group \"\(group)\" has no limit for \(option) to raise. Enter the size without +.")
+            }
+            return change.applied(to: limit)
         }
     }
 

@@ -115,12 +115,12 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
                 let names = try await selection.confirmed(client, BulkConfirmation(verb: "change"))
                 let line = { (machine: MachineDocument) in MachineText.changes(by: change, of: machine) }
                 return try await MachineBulk.show(names, console, isAwaited: isAwaited, line: line) { name throws(ClientError) in
-                    let changed = try await client.changeMachine(name, sized(change, for: name, client))
+                    let changed = try await send(change, for: name, client)
                     guard let task = changed.task else { return changed.machine }
                     return try await client.machine(name, afterTask: task, isAwaited: isAwaited)
                 }
             }
-            let changed = try await client.changeMachine(name, sized(change, for: name, client))
+            let changed = try await send(change, for: name, client)
             var machine = changed.machine
             if let task = changed.task, isAwaited {
                 let ended = try await client.finish(task)
@@ -133,16 +133,20 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
 extension VirtualMachineSetCommand {
     /// Turns relative sizes into those of one virtual machine. A change for the next start adds to the one that is saved.
-    private func sized(_ change: ChangeMachineRequest, for name: String, _ client: PoolClient) async throws(ClientError)
-        -> ChangeMachineRequest
+    private func send(_ change: ChangeMachineRequest, for name: String, _ client: PoolClient) async throws(ClientError)
+        -> PoolClient.ChangedMachine
     {
-        guard memory?.isRelative == true || configured.maxmem?.isRelative == true else { return change }
-        let machine = try await client.machine(name)
-        let saved = atNextStart && !discardNextStart ? machine.nextStart : nil
-        var request = change
-        request.memoryMiB = memory?.applied(to: saved?.memoryMiB ?? machine.requirements.memoryMiB)
-        request.maximumMemoryMiB = configured.maxmem?.applied(to: saved?.maximumMemoryMiB ?? machine.requirements.maximumMemoryMiB)
-        return request
+        guard memory?.isRelative == true || configured.maxmem?.isRelative == true else {
+            return try await client.changeMachine(name, change)
+        }
+        return try await client.withNewest(API.showMachine, name) {
+            (machine, version) async throws(ClientError) -> PoolClient.ChangedMachine in
+            let saved = atNextStart && !discardNextStart ? machine.nextStart : nil
+            var request = change
+            request.memoryMiB = memory?.applied(to: saved?.memoryMiB ?? machine.requirements.memoryMiB)
+            request.maximumMemoryMiB = configured.maxmem?.applied(to: saved?.maximumMemoryMiB ?? machine.requirements.maximumMemoryMiB)
+            return try await client.changeMachine(name, request, expected: version)
+        }
     }
 
     private func assign() async throws {

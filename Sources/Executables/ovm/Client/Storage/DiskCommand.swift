@@ -97,8 +97,12 @@ struct DiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let total = try await size.mebibytes { try await client.volume(name).sizeMiB }
-                let begun = try await client.changeVolume(name, ChangeVolumeRequest(sizeMiB: total))
+                var total = size.amount
+                let begun = try await client.withNewest(API.showVolume, name) {
+                    (present, version) async throws(ClientError) -> VolumeDocument in
+                    total = size.applied(to: present.sizeMiB)
+                    return try await client.changeVolume(name, ChangeVolumeRequest(sizeMiB: total), expected: version)
+                }
                 let disk = try await client.settled(begun, isAwaited: !wait.noWait)
                 try console.confirm(disk, VolumeText.sentence(of: disk, enlargedTo: total))
             }

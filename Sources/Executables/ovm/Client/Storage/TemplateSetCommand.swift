@@ -54,9 +54,12 @@ struct TemplateSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            var request = request
-            request.memoryMiB = try await memory?.mebibytes { try await client.template(template).memoryMiB }
-            let changed = try await client.changeTemplate(template, request)
+            let changed = try await client.withNewest(API.showTemplate, template) {
+                (present, version) async throws(ClientError) -> TemplateDocument in
+                var sized = request
+                sized.memoryMiB = memory?.applied(to: present.memoryMiB)
+                return try await client.changeTemplate(template, sized, expected: version)
+            }
             try console.confirm(changed, "Template \"\(changed.name)\" was changed.")
         }
     }
