@@ -63,6 +63,7 @@ struct AccountTests {
 
         expectRefused(scene.apply(create("a b")), .invalidValue)
         expectRefused(scene.apply(create("anna")), .accountNameTaken)
+        expectRefused(scene.apply(create("Anna")), .accountNameTaken)
         expectRefused(scene.apply(create("bert", secret: 5)), .accountTokenTaken)
         expectRefused(scene.apply(create("bert", key: 7)), .invalidValue)
         for lifetime in [Int64.min, 0, 59_999, .max] { expectRefused(scene.apply(create("bert", lifetime: lifetime)), .invalidValue) }

@@ -16,8 +16,10 @@ extension AccountTable {
         guard NameRule.acceptsAccount(definition.name) else {
             throw Refused(.invalidValue, .accountNameInvalid)
         }
-        guard account(named: definition.name) == nil else {
-            throw Refused(.accountNameTaken, .accountExists(account: definition.name))
+        // People take `Anna` and `anna` for one person, in the history and in a mail address.
+        let lowercased = definition.name.lowercased()
+        if let taken = accounts.values.map(\.name).filter({ $0.lowercased() == lowercased }).min() {
+            throw Refused(.accountNameTaken, .accountExists(account: taken))
         }
         try check(lifetime: definition.lifetimeMilliseconds, isOfToken: false)
         let isKeyTaken = definition.certificateKey.map { account(withCertificateKey: $0) != nil } ?? false
