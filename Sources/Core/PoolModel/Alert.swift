@@ -118,9 +118,24 @@ package enum AlertHandling: Hashable, Sendable {
     }
 
     private static func check(_ reason: String, leastBytes: Int) throws(Refused) {
-        guard (leastBytes...PoolLimits.reasonBytes).contains(reason.utf8.count), reason.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
+        guard (leastBytes...PoolLimits.reasonBytes).contains(reason.utf8.count), reason.isEmpty || isReadable(reason) else {
             throw Refused(.invalidValue, .alertReasonInvalid(limit: PoolLimits.reasonBytes))
         }
+    }
+
+    /// The numbers are written out, because Unicode's tables can differ between two agents.
+    private static func isReadable(_ reason: String) -> Bool {
+        var isVisible = false
+        for scalar in reason.unicodeScalars {
+            switch scalar.value {
+            // Control characters, line breaks, and changes of the direction.
+            case 0...0x1F, 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069: return false
+            // Spaces, also those without a width.
+            case 0x20, 0xA0, 0xAD, 0x1680, 0x2000...0x200F, 0x202F, 0x205F...0x2064, 0x3000, 0xFEFF: break
+            default: isVisible = true
+            }
+        }
+        return isVisible
     }
 }
 
