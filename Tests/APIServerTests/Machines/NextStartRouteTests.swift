@@ -236,4 +236,13 @@ struct NextStartRouteTests {
             #expect(try await machine().hasNextStart == nil)
         }
     }
+
+    @Test("the saved detachment of a boot disk warns once")
+    func warnsOfBootDisk() async throws {
+        let saved = try await scene.send("DELETE", "/v1/vms/web01/disks/xvda?atNextStart=true")
+        let next = try await change(#""bootOrder": "dc", "atNextStart": true"#)
+
+        #expect(try saved.warningCodes() == [Message.bootDiskWillBeDetached.code], "\(saved.text)")
+        #expect(try next.warningCodes().isEmpty)
+    }
 }

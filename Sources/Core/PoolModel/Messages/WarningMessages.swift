@@ -3,6 +3,7 @@ extension Message {
     package static let addressNeedsGuest = Message(code: "address-needs-guest")
     package static let addressNeedsReboot = Message(code: "address-needs-reboot")
     package static let bootDiskDetached = Message(code: "boot-disk-detached")
+    package static let bootDiskWillBeDetached = Message(code: "boot-disk-will-be-detached")
     package static let diskHasFormerData = Message(code: "disk-has-former-data")
     package static let diskPathInRepository = Message(code: "disk-path-in-repository")
     package static let diskPathStillAllowed = Message(code: "disk-path-still-allowed")

@@ -15,6 +15,10 @@ enum WarningWords {
         The detached disk ({device}) may have been the boot disk of {vm}. If so, the guest will not boot. => In that case, attach the \
         disk again[: `ovm vm disk attach {vm} {disk:shell}`].
         """,
+        .bootDiskWillBeDetached: """
+        The saved change detaches {device}, which may be the boot disk of {vm}. If so, the guest will not boot again. => In that case, \
+        discard the saved change[: `ovm vm set {vm} --discard-next-start`].
+        """,
         .diskHasFormerData: """
         Disk "{volume}" belonged to {former?virtual machine {former}|another virtual machine}{owner? of {owner}}{group? in group \
         "{group}"}. Everybody who uses {vm} can {saved?read its data after the next start|now read its data}. => If you do not want \

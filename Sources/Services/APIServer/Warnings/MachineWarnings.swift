@@ -59,7 +59,13 @@ struct MachineWarnings {
     private func ofSavedDisks(_ request: NextStartRequest?) -> [Message] {
         guard case .saveWithDevices(let wanted)? = request else { return [] }
         let known = machine.requirements.disks + (machine.nextStart?.devices?.disks ?? [])
-        return ofUsedDisks(wanted.requirements.disks.added(to: known), isSaved: true)
+        return ofUsedDisks(wanted.requirements.disks.added(to: known), isSaved: true) + ofSavedDetachment(wanted)
+    }
+
+    private func ofSavedDetachment(_ wanted: ConfigurationChange) -> [Message] {
+        let former = Self.bootDevices(in: (machine.withSavedDevices ?? machine).configuration)
+        let kept = Self.bootDevices(in: wanted.configuration)
+        return former.filter { !kept.contains($0) }.map { Message.bootDiskWillBeDetached(vm: machine.name, device: $0) }
     }
 
     private func ofUsedDisks(_ disks: [MachineDisk], isSaved: Bool = false) -> [Message] {
@@ -78,14 +84,25 @@ struct MachineWarnings {
         if change.operation.kind == .attachDisk, machine.placement != nil, machine.requirements.domainType == .hvm {
             return Self.disk(device, in: change.configuration)?.disk.isCDROM == true ? [.driveNeedsReboot(vm: machine.name)] : []
         }
-        guard change.operation.kind == .detachDisk, ["xvda", "hda", "sda"].contains(where: { device.hasPrefix($0) }),
-            let found = Self.disk(device, in: machine.configuration), !found.disk.isCDROM
+        guard change.operation.kind == .detachDisk, Self.bootDevices(in: machine.configuration).contains(device),
+            let found = Self.disk(device, in: machine.configuration)
         else { return [] }
         var element = found.element
         if let path = found.disk.hostPath, element.hasPrefix("format=raw, vdev=\(device), access=rw, target=") {
             element = "\(state.volume(atPathOnServers: path)?.name.text ?? path),raw,\(device),w"
         }
         return [.bootDiskDetached(vm: machine.name, device: device, disk: element)]
+    }
+
+    /// The devices of the first disk and of its partitions.
+    private static func bootDevices(in text: String) -> [String] {
+        do throws(DomainConfigurationError) {
+            let disks = try DomainConfigurationText.parse(text, file: "vm.cfg").settings.disks
+            let devices: [String] = disks.filter { !$0.isCDROM }.map(\.virtualDevice)
+            return devices.filter { device in ["xvda", "hda", "sda"].contains { device.hasPrefix($0) } }
+        } catch {
+            return []
+        }
     }
 
     /// A disk of a vm.cfg, with the element that attaches it again.
