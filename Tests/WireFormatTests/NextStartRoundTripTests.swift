@@ -51,6 +51,7 @@ struct NextStartRoundTripTests {
         parts.machines[0].keptName = VirtualMachineName("old")
         parts.machines[0].bootedAt = PoolTime(milliseconds: 7)
         parts.machines[0].nextStart = NextStart(configuration: "b", requirements: needs, epoch: PlacementEpoch(2))
+        parts.machines[0].nextStart?.administrators = [AccountID(1)]
         var later = needs
         later.disks = [MachineDisk("/OVS/data.img")]
         parts.machines[0].nextStart?.devices = SavedDevices(of: later, requester: .root(ServerID(1)), basis: 5)

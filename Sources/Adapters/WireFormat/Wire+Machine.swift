@@ -42,6 +42,7 @@ extension WireMachineState {
                 $0.configuration = saved.configuration
                 $0.requirements = WireRequirements(saved.devices?.applied(to: saved.requirements) ?? saved.requirements)
                 $0.epoch = saved.epoch.number
+                $0.administrators = saved.administrators.map(\.number)
                 if let devices = saved.devices {
                     $0.devices.requester = WirePrincipal(devices.requester)
                     $0.devices.basis = devices.basis
@@ -84,6 +85,7 @@ extension WireMachineState {
             machine.nextStart = NextStart(
                 configuration: nextStart.configuration, requirements: try nextStart.requirements.model(),
                 epoch: PlacementEpoch(nextStart.epoch))
+            machine.nextStart?.administrators = nextStart.administrators.map { AccountID($0) }
             if nextStart.hasDevices {
                 machine.nextStart?.devices = SavedDevices(
                     of: try nextStart.requirements.model(), requester: try nextStart.devices.requester.model(),

@@ -11,6 +11,8 @@ package struct NextStart: Hashable, Sendable {
     package var epoch: PlacementEpoch
     /// Nil if the machine keeps the disks and interfaces that it has at the boot.
     package var devices: SavedDevices?
+    /// The accounts that have saved settings which reach the server. Each must still be an administrator when the change takes effect.
+    package var administrators: [AccountID] = []
 
     package init(configuration: String, requirements: MachineRequirements, epoch: PlacementEpoch) {
         self.configuration = configuration

@@ -245,4 +245,17 @@ struct NextStartRouteTests {
         #expect(try saved.warningCodes() == [Message.bootDiskWillBeDetached.code], "\(saved.text)")
         #expect(try next.warningCodes().isEmpty)
     }
+
+    @Test("a saved setting that gives root needs its administrator until it takes effect", arguments: ["administrator", "user"])
+    func needsAdministrator(role: String) async throws {
+        try #require(try await scene.send("PATCH", "/v1/accounts/ulla", #"{"role": "administrator"}"#).status == 200)
+        try #require(try await save(adding: #"device_model_override = "/bin/sh""#, as: "ulla").status == 200)
+        try await change(#""bootOrder": "dc", "atNextStart": true"#)
+        try #require(try await scene.send("PATCH", "/v1/accounts/ulla", #"{"role": "\#(role)"}"#).status == 200)
+        try await end(by: "stop")
+
+        let after = try await machine()
+        #expect(after.configuration?.contains("/bin/sh") == (role == "administrator"))
+        #expect((after.nextStart?.obstacle == nil) == (role == "administrator"))
+    }
 }

@@ -151,6 +151,7 @@ extension Message {
     package static let savedDevicesOutdated = Message(code: "saved-devices-outdated")
     package static let savedDevicesUnauthorised = Message(code: "saved-devices-unauthorised")
     package static let savedInterfaceHasSettings = Message(code: "saved-interface-has-settings")
+    package static let savedSettingsUnauthorised = Message(code: "saved-settings-unauthorised")
     package static let savedStateDiscarded = Message(code: "saved-state-discarded")
     package static let savedStateLostInResume = Message(code: "saved-state-lost-in-resume")
     package static let savedStateMayRemain = Message(code: "saved-state-may-remain")

@@ -33,7 +33,23 @@ enum NextStartKeeper {
         guard let later = saving.afterNextStart else { throw Refused(.machineStateForbids, .changeCannotBeSaved(vm: machine.name)) }
         _ = try MachineReview(state).approve(later, replacing: machine, hostSettings: wanted.hostSettings)
         try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
+        // `hostSettings` has only those that this request adds to the former saved change.
+        saved.administrators = machine.nextStart?.administrators ?? []
+        if wanted.hostSettings?.isEmpty != true, let account = state.context.account, !saved.administrators.contains(account) {
+            // This also keeps the list shorter than that of the accounts.
+            try requireAdministrators(of: machine, state)
+            saved.administrators.append(account)
+        }
         return saved
+    }
+
+    /// A former administrator must not become root at a later reboot.
+    private static func requireAdministrators(of machine: VirtualMachine, _ state: PoolState) throws(Refused) {
+        for id in machine.nextStart?.administrators ?? [] {
+            guard let account = state.accounts[id], state.mayReachHosts(.operator(name: account.name, account: id, token: nil)) else {
+                throw Refused(.administratorNeeded, .savedSettingsUnauthorised(vm: machine.name))
+            }
+        }
     }
 
     /// Stores the result of `approve`.
@@ -86,6 +102,7 @@ enum NextStartKeeper {
         machine: VirtualMachine, lastAddress: UInt64
     ) {
         guard var later = machine.withSavedDevices else { throw Refused(.invalidValue, .changeCannotBeSaved(vm: machine.name)) }
+        try requireAdministrators(of: machine, state)
         var lastAddress = state.machines.lastAddress
         if let devices = machine.nextStart?.devices {
             if let task = state.diskMove(of: machine) {

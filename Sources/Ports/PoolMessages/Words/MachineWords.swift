@@ -260,6 +260,10 @@ enum MachineWords {
         An interface cannot be saved for the next start with addresses or as trusted. => Save the interface without these settings, and \
         change them after the start[ (`ovm vm nic set`)].
         """,
+        .savedSettingsUnauthorised: """
+        The saved change of virtual machine {vm} needs an administrator, and the account that saved it no longer has these rights. \
+        => Discard the saved change[ (`ovm vm set {vm} --discard-next-start`)].
+        """,
         .savedStateDiscarded: "The suspended virtual machine {vm} was stopped, and can no longer be resumed. {fate}",
         .savedStateLostInResume: """
         At that moment, the machine was resuming from a suspend. Its saved memory can no longer be used, so the next start will boot the \
