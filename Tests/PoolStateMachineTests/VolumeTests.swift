@@ -175,6 +175,23 @@ struct VolumeTests {
         #expect(try pool.volume("first").state == .ready)
     }
 
+    @Test("a failed import deletes its template, and keeps its package")
+    func undoesTemplateImport() throws {
+        var pool = try StorageScene()
+        let member = PackageMember(name: "m", format: .raw, length: 1, size: Mebibytes(1))
+        try pool.makeVolume("ova", .upload(bytes: 3, nil), kind: .package, size: 1, contents: PackageContents(members: [member]))
+        let disk = try StorageScene.volume("first", .imported(from: try StorageScene.reference("ova"), member: "m"), kind: .templateDisk)
+        let plain = try PoolScene.definition("erp", disks: [])
+        let definition = TemplateDefinition(
+            name: plain.name, configuration: "", requirements: plain.requirements, volumes: [disk], hostSettings: [])
+        let task = try pool.scene.task(pool.scene.apply(.createTemplate(definition)))
+
+        pool.scene.report(task, .failed(cause: .foreign("full")))
+
+        #expect(pool.scene.state.template(.named(plain.name)) == nil)
+        #expect(try pool.volume("ova").state == .ready && pool.task(task).state == .failed)
+    }
+
     @Test("a package with too many or too long names is refused, whatever its server reports")
     func limitsContents() throws {
         var pool = try StorageScene()

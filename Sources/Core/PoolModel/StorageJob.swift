@@ -18,7 +18,7 @@ package struct StorageJob: Hashable, Sendable {
     package var failure: Message?
     /// Whether it clones the disks of a running machine at once. The clones must show one moment.
     package var isSnapshot = false
-    /// Whether it makes the disks of a new machine from a package.
+    /// Whether it makes the disks of a new machine or template from a package.
     package var isImport = false
 
     package init(

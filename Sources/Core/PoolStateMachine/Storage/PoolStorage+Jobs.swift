@@ -23,7 +23,8 @@ extension PoolStorage {
         var job = StorageJob(id: context.newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
         job.isSnapshot = needsOneMoment(steps, pool)
         if kind == .export { job.isSnapshot = true }
-        job.isImport = kind == .createDisks && steps.contains { if case .make(_, .imported) = $0 { true } else { false } }
+        let readsPackage = steps.contains { if case .make(_, .imported) = $0 { true } else { false } }
+        job.isImport = readsPackage && (kind == .createDisks || kind == .createTemplate)
         // A browser can send a file only to the server that has the page. That server has also received this command.
         if case .make(_, .upload) = first { assign(job, to: context.receiver, pool, &context) } else { assign(job, pool, &context) }
         return .task(context.newTask)

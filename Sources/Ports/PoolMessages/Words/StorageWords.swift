@@ -222,6 +222,9 @@ enum StorageWords {
         .templateLimitReached: "The pool has reached its limit of {limit} templates. => Delete some first.",
         .templateNeedsDisk: "A template needs at least one disk. => Choose a machine that has a disk.",
         .templateNeedsTemplateDisks: "A template can contain only template disks. => Set the `kind` of each volume to `template-disk`.",
+        .templateOfImportStays: """
+        The import of template "{template}" did not complete, and the pool could not delete the template. {cause}
+        """,
         .templateWasChanged: "Template \"{template}\" was changed.",
         .templateWasCreated: "Template \"{template}\" was created.",
         .templateWasDeleted: "Template \"{template}\" was deleted. The deletion of its disks continues in the background.",

@@ -53,15 +53,7 @@ struct MachineImportCommand: AsyncParsableCommand {
             let machine = try await transfer.run(client) { package in
                 let begun = try await client.importMachine(request(package))
                 Console.warn(begun.notes)
-                if let task = begun.task {
-                    try await client.finishImport(task) {
-                        // The pool has deleted the machine. The next attempt needs the room of its disks.
-                        let deletion = try await client.tasks().elements.first {
-                            $0.id > task && $0.kind == PoolTaskKind.deleteDisks.rawValue && $0.target == begun.name
-                        }
-                        if let deletion { _ = try await client.finish(deletion.id) }
-                    }
-                }
+                if let task = begun.task { try await client.finishImport(task, of: begun.name) }
                 return begun
             }
             try console.confirm(machine, "\(machine.name) was imported. To start it, run `ovm vm start \(machine.name)`.")
@@ -103,10 +95,14 @@ struct ImportArguments: ParsableArguments {
 }
 
 extension PoolClient {
-    /// Waits for the disks of an import. After a failure, `undo` returns when the incomplete result is gone.
-    func finishImport(_ task: UInt64, undo: () async throws -> Void) async throws {
+    /// Waits for the disks of an import. After a failure, it waits until the pool has deleted them: the next attempt needs the room.
+    func finishImport(_ task: UInt64, of name: String) async throws {
         do { _ = try await finish(task) } catch let end as ExitCode {
-            if !Task.isCancelled, ["failed", "cancelled"].contains(try await self.task(task).status) { try await undo() }
+            if !Task.isCancelled, ["failed", "cancelled"].contains(try await self.task(task).status) {
+                let kinds = [PoolTaskKind.deleteDisks.rawValue, PoolTaskKind.deleteTemplate.rawValue]
+                let deletion = try await tasks().elements.first { $0.id > task && kinds.contains($0.kind) && $0.target == name }
+                if let deletion { _ = try await finish(deletion.id) }
+            }
             throw end
         }
     }

@@ -175,7 +175,7 @@ extension PoolClient {
         if request.fromPackage == nil {
             _ = try await finish(task)
         } else {
-            try await finishImport(task) { _ = try await settle(try await deleteTemplate(begun.name)) }
+            try await finishImport(task, of: begun.name)
         }
         var made = try await template(begun.name)
         made.notes = begun.notes
