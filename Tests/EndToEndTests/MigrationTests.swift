@@ -23,8 +23,9 @@ struct MigrationTests {
         let other = try #require(pool.file.servers.map(\.name).first { $0 != home })
 
         let check = try pool.scene.run("vm", "migrate", "mover", "--dry-run", "--pool", file)
-        let slip = try pool.scene.run("vm", "migrate", "mover", "nowhere", "--pool", file)
+        let slip = try pool.scene.run("vm", "migrate", "mover", other + "x", "--pool", file)
         #expect(try slip.status == 1 && Self.machine("mover", pool).server == home, "\(slip)")
+        #expect(slip.errors.contains("or server") && slip.errors.contains("\"\(other)\""), "\(slip)")
         let there = try pool.scene.run("vm", "migrate", "mover", other, "--pool", file)
         let moved = try Self.machine("mover", pool)
         #expect(check.status == 0 && check.output.contains("mover can migrate from \(home) to \(other)"), "\(check.output)\(check.errors)")

@@ -57,9 +57,14 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
     /// Takes the last name as the target if it names a server and no machine, as `xl migrate` does.
     private func order(_ client: PoolClient) async throws -> (machines: MachineSelectionArguments, server: String?) {
-        guard to == nil, selection.names.count > 1 || !selection.tags.isEmpty, let last = selection.names.last,
-            try await isServer(last, client)
-        else { return (selection, to) }
+        guard to == nil, selection.names.count > 1 || !selection.tags.isEmpty, let last = selection.names.last else {
+            return (selection, to)
+        }
+        let servers = try await serverNames(client)
+        guard servers.contains(last) else {
+            if !servers.isEmpty, !NamePattern(last).isWild { try await requireMachine(last, orOneOf: servers, client) }
+            return (selection, to)
+        }
         guard try await client.machines(name: last, tag: nil).elements.isEmpty else {
             throw ClientError.badRequest(
                 cause: "\(last) is the name of a server and of a virtual machine. Name the target server with --to.")
@@ -69,11 +74,21 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
         return (machines, last)
     }
 
-    private func isServer(_ name: String, _ client: PoolClient) async throws -> Bool {
-        do throws(ClientError) { return try await client.servers().names.contains(name) } catch {
+    private func requireMachine(_ name: String, orOneOf servers: [String], _ client: PoolClient) async throws {
+        do throws(ClientError) { _ = try await client.machine(name) } catch {
+            guard case .problem(var problem) = error, let unknown = UnknownName(problem) else { throw error }
+            let nearest = NearestName.find(name, among: servers + [unknown.nearest].compactMap(\.self))
+            let list: ListHint = nearest != nil && nearest == unknown.nearest ? .machines : .servers
+            problem.describe(UnknownName(noun: "virtual machine or server", quotedName: unknown.quotedName, nearest: nearest), list: list)
+            throw ClientError.problem(problem)
+        }
+    }
+
+    private func serverNames(_ client: PoolClient) async throws -> [String] {
+        do throws(ClientError) { return try await client.servers().names } catch {
             // An account that may not list the servers can still migrate several machines.
             guard case .problem(let problem) = error, problem.status == 403 else { throw error }
-            return false
+            return []
         }
     }
 
