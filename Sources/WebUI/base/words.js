@@ -52,8 +52,11 @@ export function readSize(text, unit) {
  */
 export const isLost = (server) => ["dead", "fenced", "unreachable"].includes(server.status);
 
-/** @param {number} share */
-export const percent = (share) => `${Math.floor(share * 100)} %`;
+/**
+ * It rounds down, so that only the whole is 100 %. The small addition is needed because 0.58 * 100 is less than 58.
+ * @param {number} share
+ */
+export const percent = (share) => `${Math.floor(share * 100 + 1e-9)} %`;
 
 /** @param {number} milliseconds */
 export function duration(milliseconds) {

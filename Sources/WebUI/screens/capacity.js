@@ -2,7 +2,7 @@
 import { html, useState } from "../base/preact.js";
 import { get, part, request } from "../base/api.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, duration, percent, size, withRemedy } from "../base/words.js";
+import { count, digits, duration, size, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { Table } from "../components/table.js";
@@ -17,8 +17,11 @@ export const useRoom = (view) =>
 /** @param {boolean} isGood @param {string} word */
 const verdict = (isGood, word) => (isGood ? { symbol: "done", tone: "good", word } : { symbol: "error", tone: "warn", word });
 
-/** @param {number} permille */
-const share = (permille) => percent(permille / 1000);
+/**
+ * Rounded as in `ovm pool balance`.
+ * @param {number} permille
+ */
+const share = (permille) => `${Math.round(permille / 10)} %`;
 
 /** @param {{ title: string }} props */
 const OnlyNow = ({ title }) => html`<${Empty} icon="servers" title=${title}>The pool computes this only for the present.<//>`;

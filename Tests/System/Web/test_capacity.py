@@ -1,5 +1,5 @@
 """The room for one failure and the balance, in the browser."""
-import json
+import json, re
 
 from conftest import eventually
 from playwright.sync_api import expect
@@ -28,3 +28,17 @@ def test_an_administrator_sees_the_load_and_changes_the_threshold(tab, pool):
     wanted = {"admission": "warn", "isBalanceAutomatic": False, "balanceThreshold": 35, "balanceQuietSeconds": 900}
     eventually(lambda: json.loads(pool.run("pool", "settings", "-o", "json"))["capacity"] == wanted)
     screen.check()
+
+
+def test_the_load_is_rounded_as_on_the_command_line(tab):
+    def with_load(route):
+        balance = route.fetch().json()
+        balance["servers"][0].update(processorsPermille=575, memoryPermille=580, loadPermille=580, plannedPermille=584)
+        route.fulfill(json=balance)
+
+    screen = tab()
+    screen.page.route("**/v1/pool/balance*", with_load)
+    page = screen.open("servers?tab=balance")
+
+    expect(page.get_by_role("table", name="Load")).to_contain_text(re.compile(r"(58 %\D*){4}"))
+    page.unroute_all(behavior="ignoreErrors")
