@@ -109,7 +109,7 @@ struct FormatTests {
             ([0x1F, 0x8B, 8], "cannot be decompressed, and is probably incomplete or damaged. Check it with `gzip -t`"),
             ([0xFD] + Array("7zXZ".utf8), "is compressed with xz. Decompress it with `unxz"),
             (Array("PK".utf8) + [3, 4], "is a ZIP file. Unpack it with `unzip"),
-            ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it with `ovm iso upload`"),
+            ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it as such (`ovm iso upload`)"),
             ([UInt8](repeating: 0, count: 0x40) + [0x7F, 0x10, 0xDA, 0xBE], "has the unsupported format VDI (VirtualBox). Convert it"),
             (
                 Array("<!DOCTYPE html>".utf8),

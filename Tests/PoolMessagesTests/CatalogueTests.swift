@@ -127,6 +127,19 @@ struct CatalogueTests {
         let kept = try String(contentsOf: file, encoding: .utf8)
         #expect(Set(text.split(separator: "\n")).symmetricDifference(kept.split(separator: "\n")) == [])
     }
+
+    @Test("the commands in the errors of storage and Xen are only for the command line")
+    func separatesForeignCommands() throws {
+        let text = "[a] is lost. Check it (`ovm storage check`), then stop it (`ovm vm stop`)."
+        let wording = Message.foreign(text).wording
+
+        #expect(wording.detail == "[a] is lost." && wording.remedy?.text == "Check it, then stop it." && wording.whole == text)
+        for cut in ["Lost. Check it (`ovm sto", "Check it (`ovm vm ls`)."] { #expect(Message.foreign(cut).words == cut) }
+        for source in try Self.sources(in: "Sources/Adapters/VolumeStorage") + Self.sources(in: "Sources/Adapters/XenAdapter") {
+            let bare = source.text.split(separator: "\n").filter { $0.contains(" `ovm ") && !$0.contains("//") }
+            #expect(bare.isEmpty, "\(source.path)")
+        }
+    }
 }
 
 extension String {

@@ -52,7 +52,7 @@ struct Broadcasts {
 
     private static func bridge(of network: Network, in links: Links) throws(NetworkError) -> Link {
         guard let bridge = links[network.device], bridge.kind == "bridge" else {
-            throw NetworkError("The server has no bridge \(network.device). Look for the cause with `ovm network show \(network.name)`.")
+            throw NetworkError("The server has no bridge \(network.device). Check the network (`ovm network show \(network.name)`).")
         }
         return bridge
     }

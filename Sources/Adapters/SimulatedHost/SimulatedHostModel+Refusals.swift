@@ -60,7 +60,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .suspendCutShort(let number):
             "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."
         case .noSuchSavedState(let path):
-            "The saved state \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
+            "The saved state \(path) is missing. Stop the machine by force (`ovm vm stop NAME --force`), then start the machine."
         case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."
         case .deviceTaken(let device, let number): "Domain \(number) already has a device named \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."

@@ -127,7 +127,7 @@ extension StorageEngine {
     /// Refuses a file that this pool has made for another volume. It has come back with a backup, and may have the data of somebody else.
     func requireNotOutdated(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
         guard let note = try note(of: volume.file), note.pool == pool.description, !note.names(volume.label, of: pool) else { return }
-        throw .other("\(volume.path) is the file of an earlier disk with the same name. Look at it with `ovm storage check`.")
+        throw .other("\(volume.path) is the file of an earlier disk with the same name. Check the repository (`ovm storage check`).")
     }
 
     /// Checks a disk before it is copied. A copy of a file that was cut short would have zeros instead of the lost data.
@@ -136,8 +136,8 @@ extension StorageEngine {
         guard volume.size > .zero, case let bytes = try open(volume.file).length(), bytes <= volume.size.bytes - (1 << 20) else { return }
         throw .other(
             """
-            \(volume.path) has lost data: it has \(Mebibytes(wholeIn: bytes)) of its \(volume.size). Look at it with `ovm storage check`, \
-            and restore it from a backup.
+            \(volume.path) has lost data: it has \(Mebibytes(wholeIn: bytes)) of its \(volume.size). Check the repository \
+            (`ovm storage check`), and restore the disk from a backup.
             """)
     }
 }

@@ -17,7 +17,7 @@ enum StorageStop: Error, Hashable, Sendable {
         .other(
             """
             The repository at \(location) belongs to another pool (\(pool.prefix(36))). If that pool is lost or has stopped using the \
-            repository, run `ovm storage create \(location) --take-over`.
+            repository, take it over (`ovm storage create \(location) --take-over`).
             """)
     }
 
@@ -25,21 +25,21 @@ enum StorageStop: Error, Hashable, Sendable {
         .other(
             """
             \(SystemText.thisServer) finds no repository to take over at \(location), or another one than the pool knows. Mount the \
-            storage, or make a new repository: `ovm storage create \(location)`.
+            storage, or make a new repository (`ovm storage create \(location)`).
             """)
     }
 
     static func foreign(_ path: String) -> StorageStop {
-        .other("The pool did not make \(path) for this disk, so it does not change the file. Look at it with `ovm storage check`.")
+        .other("The pool did not make \(path) for this disk, so it does not change the file. Check the repository (`ovm storage check`).")
     }
 
-    static let notInBin = StorageStop.other("The bin does not have this disk any more. `ovm disk ls --deleted` lists the deleted disks.")
+    static let notInBin = StorageStop.other("The bin does not have this disk any more. Check the bin (`ovm disk ls --deleted`).")
 
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
     static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
         let size = Mebibytes(roundingUp: bytes)
         return .other(
-            "The copy cannot be smaller than the original disk (\(original)). Record its size first: `ovm disk resize DISK --size \(size.count)M`."
+            "The copy cannot be smaller than the original disk (\(original)). Record its size first (`ovm disk resize DISK --size \(size.count)M`)."
         )
     }
 

@@ -41,21 +41,21 @@ extension VolumeError {
     /// Users read this text. So it lacks the words of restic, which can name the address of the target.
     fileprivate init(_ error: BackupError, reading source: BackupSource) {
         let (disk, server) = ("\(source.disk) of the backup \(source.backup.prefix(8))", SystemText.thisServer)
-        let check = "An administrator can check the target with `ovm backup target check \(source.target)`."
+        let check = "An administrator can check the target (`ovm backup target check \(source.target)`)."
         switch error.kind {
         case .destinationFull:
             self.init(.full, "The repository has no space left for \(disk). Free some space, or restore into another repository.")
         case .damaged:
             let rest = "`ovm backup restore \(source.backup.prefix(8)) --allow-holes`"
-            self.init(.other, "A piece of \(disk) is missing or damaged. Restore another backup, or the rest of this one: \(rest).")
+            self.init(.other, "A piece of \(disk) is missing or damaged. Restore another backup, or the rest of this one (\(rest)).")
             blamesBackup = true
-        case .notFound: self.init(.other, "The target no longer has \(disk). Choose another backup from `ovm backup ls`.")
+        case .notFound: self.init(.other, "The target no longer has \(disk). Choose another backup (`ovm backup ls`).")
         case .unreachable, .noRepository:
             self.init(.other, "\(server) cannot reach the backup target \"\(source.target)\". Try again when the target is back. \(check)")
         case .wrongKey, .denied, .untrusted:
             self.init(.other, "The key or the credentials for the backup target \"\(source.target)\" are no longer right. \(check)")
         case .wrongClock: self.init(.other, "The clocks of this server and of the backup target differ. Correct them, then try again.")
-        case .local: self.init(.other, "\(server) cannot run restic, or cannot write \(disk). Run `ovm doctor` on that server.")
+        case .local: self.init(.other, "\(server) cannot run restic, or cannot write \(disk). Check that server (`ovm doctor`).")
         case .invalid, .unfit, .targetFull, .locked, .cancelled, .noSuchPath, .unreadable, .other:
             self.init(.other, "\(server) cannot read \(disk). \(check)")
         }

@@ -12,7 +12,7 @@ extension VolumeStorage {
     package func receive(_ bytes: [UInt8], at offset: Int64, for job: TaskID) async throws(VolumeError) -> Int64 {
         guard let upload = memory.withLock({ $0.uploads[job] }) else {
             throw VolumeError(
-                .unknownUpload, "The server is not expecting an upload for task \(job). Look at the task with `ovm task show \(job)`.")
+                .unknownUpload, "The server is not expecting an upload for task \(job). Look at the task (`ovm task show \(job)`).")
         }
         do throws(StorageStop) {
             return try await threads.run { (stop) throws(StorageStop) in

@@ -148,8 +148,8 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
     package var remedy: String {
         switch self {
         case .notRunning: "Start the virtual machine, then try again."
-        case .noConsole: "Stop the machine, and add `serial = 'pty'` to its vm.cfg with `ovm vm edit`. Then start the machine again."
-        case .noDisplay: "Stop the machine, and run `ovm vm set NAME --vnc on`. Then start the machine again."
+        case .noConsole: "Stop the machine, and add `serial = 'pty'` to its vm.cfg (`ovm vm edit`). Then start the machine again."
+        case .noDisplay: "Stop the machine, and turn its display on (`ovm vm set NAME --vnc on`). Then start the machine again."
         case .noLog:
             "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot the server."
         case .tooMany: "Close another console, or try again later."

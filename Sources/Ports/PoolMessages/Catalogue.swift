@@ -42,6 +42,11 @@ package struct Remedy: Hashable, Sendable {
     package var target: String?
 }
 
+extension Remedy {
+    /// The advice of an adapter, which writes its commands in parentheses.
+    package init(foreign text: String) { self = Writer.remedy(ofForeign: text) }
+}
+
 extension Message {
     package var wording: Wording { Writer.wording(of: self) }
 

@@ -81,3 +81,27 @@ struct Template: Sendable {
         }
     }
 }
+
+extension Template {
+    private static let opening = " (`ovm "
+    private static let closing = "`)"
+
+    /// The only notation of a foreign text is a command in parentheses. The remedy begins with the sentence of the first command.
+    static func parts(ofForeign text: String) -> [Part] {
+        guard let first = text.firstRange(of: opening), let start = text[..<first.lowerBound].ranges(of: ". ").last?.upperBound else {
+            return [.words(text)]
+        }
+        return [.words(String(text[..<start]))] + parts(ofForeignRemedy: text[start...])
+    }
+
+    static func parts(ofForeignRemedy text: Substring) -> [Part] {
+        var found: [Part] = [.beginRemedy]
+        var rest = text
+        while let begin = rest.firstRange(of: opening)?.lowerBound, let end = rest[begin...].firstRange(of: closing)?.upperBound {
+            found.append(.words(String(rest[..<begin])))
+            found.append(.voices(commandLine: [.words(String(rest[begin..<end]))], plain: []))
+            rest = rest[end...]
+        }
+        return found + [.words(String(rest))]
+    }
+}

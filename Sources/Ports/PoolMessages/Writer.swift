@@ -19,6 +19,12 @@ struct Writer {
         return Wording(detail: trimmed(writer.wording.detail), remedy: remedy.commandLine.isEmpty ? nil : remedy)
     }
 
+    static func remedy(ofForeign text: String) -> Remedy {
+        var writer = Writer()
+        writer.write(Template.parts(ofForeignRemedy: text[...]), Message.empty)
+        return writer.wording.remedy ?? Remedy()
+    }
+
     private static func trimmed(_ text: String) -> String {
         var text = text.drop { $0 == " " }
         while text.last == " " { text.removeLast() }
@@ -26,6 +32,9 @@ struct Writer {
     }
 
     private mutating func write(_ message: Message) {
+        if message.code == Message.foreignText.code, case .text(let text)? = message["text"] {
+            return write(Template.parts(ofForeign: text), message)
+        }
         if let template = Catalogue.templates[message.code] { return write(template.parts, message) }
         // A newer agent has made this message. Its code and its arguments still tell much.
         write(message.code)

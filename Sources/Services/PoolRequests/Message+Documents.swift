@@ -41,6 +41,9 @@ extension JSONValue {
 }
 
 extension RemedyDocument {
+    /// The advice of an adapter, which writes its commands in parentheses.
+    package init(foreign text: String) { self.init(Remedy(foreign: text)) }
+
     fileprivate init(_ remedy: Remedy) {
         self.init(text: remedy.text, action: remedy.action, target: remedy.target, commandLine: remedy.commandLine)
     }

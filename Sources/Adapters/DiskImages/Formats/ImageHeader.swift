@@ -82,7 +82,7 @@ private struct ForeignFormat {
         ForeignFormat(
             [0x28, 0xB5, 0x2F, 0xFD], "is compressed several times", "Decompress it with `unzstd FILE`, then upload the result."),
         ForeignFormat("PK".utf8 + [3, 4], "is a ZIP file", "Unpack it with `unzip FILE`, then upload the disk image."),
-        ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it with `ovm iso upload`."),
+        ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it as such (`ovm iso upload`)."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
         ForeignFormat(

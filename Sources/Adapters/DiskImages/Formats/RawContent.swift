@@ -62,7 +62,7 @@ package enum RawContent {
         if let format = PackageMember.Format(beginningWith: try data.bytes(at: 0, most: 16)) {
             throw data.refusal(
                 "is a disk image (\(format.rawValue)), not \(isCD ? "an ISO file" : "raw data")",
-                "Make a disk from it with `ovm disk import`, or a template with `ovm template import`.")
+                "Make a disk from it (`ovm disk import`), or a template (`ovm template import`).")
         }
         let advice = "Check that you have the right file, and all of it. To use it as it is, choose the format `raw`."
         guard isCD else {

@@ -33,7 +33,7 @@ final class ClonedFile: StillDisk {
 
     func take() throws(StorageStop) {
         guard try CloningTrials.clone(original, to: clone) else {
-            throw .other("The storage cannot clone \(original.path) now. Check the repository with `ovm storage check`, then try again.")
+            throw .other("The storage cannot clone \(original.path) now. Check the repository (`ovm storage check`), then try again.")
         }
     }
 

@@ -72,7 +72,7 @@ final class Moments: Sendable {
         try file.requireNoEscape(from: source.allowedDiskPaths)
         // The pool does not know all names of a stopped machine's block device.
         if source.volume == nil, !source.isInUse, guests?.writer(of: source.path) != nil {
-            throw .other("A running machine writes to \(source.path). Stop that machine with `ovm vm stop`, then try again.")
+            throw .other("A running machine writes to \(source.path). Stop that machine (`ovm vm stop`), then try again.")
         }
         let device = source.isInUse ? guests?.writer(of: source.path) : nil
         if let (place, engine) = source.volume, let engine = engine as? FolderEngine, try engine.canClone() {

@@ -84,7 +84,7 @@ extension OpenFile {
         let file = OpenFile(descriptor: descriptor, path: path)
         var status = stat()
         guard fstat(descriptor, &status) == 0, [S_IFREG, S_IFBLK].contains(status.st_mode & S_IFMT) else {
-            throw .other("\(path) is neither a file nor a block device. Correct the machine's disks with `ovm vm edit`.")
+            throw .other("\(path) is neither a file nor a block device. Correct the machine's disks (`ovm vm edit`).")
         }
         return file
     }

@@ -67,7 +67,7 @@ struct Snapshot: Sendable {
         for (clone, engine) in parts {
             // A guest must not wait for a full copy.
             guard try engine.makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes, sharing: clone.original.file).isShared else {
-                throw .other("The storage cannot clone \(clone.original.path) now. Stop the machine with `ovm vm stop`, then try again.")
+                throw .other("The storage cannot clone \(clone.original.path) now. Stop the machine (`ovm vm stop`), then try again.")
             }
         }
     }

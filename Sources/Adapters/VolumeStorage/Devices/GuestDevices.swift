@@ -45,7 +45,7 @@ final class GuestDevices: Sendable {
                 throw .other(
                     """
                     The server cannot hold the guest's writes to \(path), because QEMU or another script serves that disk, or because the \
-                    machine is just starting or stopping. Try again, or stop the machine first with `ovm vm stop`.
+                    machine is just starting or stopping. Try again, or stop the machine first (`ovm vm stop`).
                     """)
             }
             domains.formUnion(users.map(\.domain))

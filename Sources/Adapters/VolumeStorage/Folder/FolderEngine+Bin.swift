@@ -33,8 +33,8 @@ extension FolderEngine {
                     VolumeError(
                         .full,
                         """
-                        The storage is too full to move \(location.path) into the bin. Free some space, for example with \
-                        `ovm storage empty-bin`, then delete the disk again. If nobody needs its data, you can remove that file instead.
+                        The storage is too full to move \(location.path) into the bin. Free some space, for example by emptying the bin \
+                        (`ovm storage empty-bin`), then delete the disk again. If nobody needs its data, remove that file instead.
                         """))
             }
             try location.folder.remove(location.name)

@@ -90,8 +90,8 @@ extension FolderEngine {
         guard status.isFile, let note = try location.note(), note.names(label, of: pool), note.job == job.number else {
             throw .other(
                 """
-                The file \(location.path) already exists. Choose another name, or check the repository with \
-                `ovm storage check`.
+                The file \(location.path) already exists. Choose another name, or check the repository \
+                (`ovm storage check`).
                 """)
         }
         try folder.sync()

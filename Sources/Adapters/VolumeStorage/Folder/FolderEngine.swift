@@ -40,9 +40,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Check with `ovm storage ls` whether the pool already has a \
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Check (`ovm storage ls`) whether the pool already has a \
                 repository in \(root.path). If that folder has no repository, delete the damaged file and try again. If that folder has a \
-                repository, look up the repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the \
+                repository, look up the repository's UUID (`ovm storage show NAME`). Then write that UUID into the damaged file, in the \
                 form {"identity": "UUID"}.
                 """)
         }
@@ -111,7 +111,7 @@ struct FolderEngine: FileEngine {
         guard outer.file.belongs(to: pool) else { throw .owned(String(outer.folder), by: outer.file.pool ?? "") }
         var (inner, around) = (stat(), stat())
         guard fstat(root.descriptor, &inner) == 0, stat(String(outer.folder), &around) == 0, inner.st_dev == around.st_dev else { return }
-        throw .other("\(place.location) is a folder of the repository at \(outer.folder). Use that one: `ovm storage ls` shows its name.")
+        throw .other("\(place.location) is a folder of the repository at \(outer.folder). Use that one (`ovm storage ls`).")
     }
 
     /// Two pools can have tasks with the same number.
@@ -182,7 +182,7 @@ struct FolderEngine: FileEngine {
         .other(
             """
             The file \(place.path(of: file)) is missing. Somebody may have deleted or renamed it before the task could finish. \
-            Check the repository with `ovm storage check`.
+            Check the repository (`ovm storage check`).
             """)
     }
 

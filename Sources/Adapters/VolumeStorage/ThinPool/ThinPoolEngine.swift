@@ -153,7 +153,7 @@ struct ThinPoolEngine: StorageEngine {
             throw .other(
                 """
                 The logical volume \(wanted.path) already exists. Choose another name for the new disk, or check the repository \
-                with `ovm storage check`.
+                (`ovm storage check`).
                 """)
         }
         return StorageFindings(size: Mebibytes(roundingUp: volume.bytes))
@@ -245,7 +245,7 @@ struct ThinPoolEngine: StorageEngine {
             throw .other(
                 """
                 The logical volume \(lvm.group)/\(file) is missing. Somebody may have deleted or renamed it before the task could finish. \
-                Check the repository with `ovm storage check`.
+                Check the repository (`ovm storage check`).
                 """)
         }
         return volume

@@ -31,7 +31,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         guard !specification.name.text.hasSuffix("--incoming") else {
             throw XenRefusal(
                 cause: "The machine's name ends in \"--incoming\", and Xen reserves such names for migrations.",
-                remedy: "Give the virtual machine another name: `ovm vm rename \(specification.name) NAME`.")
+                remedy: "Give the virtual machine another name (`ovm vm rename \(specification.name) NAME`).")
         }
         let configuration: DomainConfiguration
         do throws(DomainConfigurationError) {
@@ -76,7 +76,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         if let display = hardware?.display ?? displays.first, display.isLocal, display.hasNumber, display.vnc != false {
             keys.warn(
                 ["vncdisplay", "vnclisten"].first { keys.isSet($0) } ?? "vfb",
-                "The display number is ignored, because the display has no port. Open it with `ovm vm vnc`.")
+                "The display number is ignored, because the display has no port. Open the display through the pool.")
         }
         let hasAgent = keys.flag("guest_agent") == true
         warnings = keys.finish()

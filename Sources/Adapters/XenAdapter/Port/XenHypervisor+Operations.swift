@@ -175,7 +175,7 @@ extension XenHypervisor {
         do throws(XenFailure) { return try context.topology() } catch {
             throw XenRefusal(
                 cause: "CPU pinning needs a list of the server's CPUs, but Xen did not return one. \(error.reason)",
-                remedy: "Try again. If that fails, remove the pinning (`cpus` and `cpus_soft`) with `ovm vm edit`.")
+                remedy: "Try again. If that fails, remove the pinning (`cpus` and `cpus_soft`) from the vm.cfg (`ovm vm edit`).")
         }
     }
 

@@ -100,8 +100,9 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The saved state \(file.path) \(cause), then resume the machine again. To start the machine without the saved state, run \
-                    `ovm vm stop \(savedState.machineName) --force`, then `ovm vm start \(savedState.machineName)`. The guest then loses all data \
+                    The saved state \(file.path) \(cause), then resume the machine again. To start the machine without the saved state, \
+                    stop it by force (`ovm vm stop \(savedState.machineName) --force`), then start it \
+                    (`ovm vm start \(savedState.machineName)`). The guest then loses all data \
                     that it had not written to its disks.
                     """)
         }

@@ -189,7 +189,7 @@ package final class XenHypervisor: HypervisorPort {
             case .timedOut: return .failed(cause: "Xen did not \(what) in time. Xen may still be working on it.")
             case .cancelled:
                 return .failed(
-                    cause: "The agent was interrupted while it waited for Xen. Check the machine's status with `ovm vm ls`.")
+                    cause: "The agent was interrupted while it waited for Xen. Check the machine's status (`ovm vm ls`).")
             }
         }
     }

@@ -39,7 +39,7 @@ extension LibxlDomainConfiguration {
                         """
                         The setting `\(key)` in the vm.cfg lists none of the server's CPUs (0 to \(topology.nodes.count - 1)).
                         """,
-                    remedy: "Correct `\(key)` with `ovm vm edit`, or choose a server with more CPUs.")
+                    remedy: "Correct `\(key)` in the vm.cfg (`ovm vm edit`), or choose a server with more CPUs.")
             }
             chosen.append(processors)
         }

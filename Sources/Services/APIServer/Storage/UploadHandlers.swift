@@ -237,6 +237,7 @@ extension APIRefusal {
             case .wrongOffset: .conflict
             case .full, .other: .storageUnavailable
             }
-        self.init(kind, cause: error.message, remedy: nil)
+        let shown = Message.foreign(error.message).shown
+        self.init(kind, cause: shown.sentence ?? "", remedy: shown.remedy)
     }
 }

@@ -124,7 +124,7 @@ extension APIRefusal {
             case .notAllowed: .forbidden
             case .lost: .consoleUnreachable
             }
-        self.init(kind, cause: failure.cause, remedy: failure.remedy)
+        self.init(kind, cause: failure.cause, remedy: failure.remedy.isEmpty ? nil : RemedyDocument(foreign: failure.remedy))
     }
 }
 
