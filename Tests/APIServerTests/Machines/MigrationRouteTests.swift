@@ -87,17 +87,18 @@ struct MigrationRouteTests {
         #expect(off.problem?.code == Message.cannotMigrateInStatus.code && off.problem?.arguments?["status"] == "PoweredOff")
     }
 
-    @Test("a migration warns of the soft rule that its target breaks, and of the pause")
-    func warns() async throws {
+    @Test("a migration warns of the soft rule that its target breaks, and of the pause", arguments: ["anti-affinity", "affinity"])
+    func warns(kind: String) async throws {
         let (scene, _) = try await Self.running()
         _ = try await scene.createMachine("web02", preferred: ["beta"])
         _ = try await scene.send("POST", "/v1/vms/web02/start")
-        let rule = #"{"name": "apart", "kind": "anti-affinity", "strength": "soft", "machines": ["web01", "web02"]}"#
+        let rule = #"{"name": "apart", "kind": "\#(kind)", "strength": "soft", "machines": ["web01", "web02"]}"#
         _ = try await scene.send("POST", "/v1/rules", rule)
 
         let begun = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
 
-        #expect(try begun.warningCodes() == [Message.migrationBreaksRule.code, Message.migrationPausesGuest.code])
+        let broken: [String] = kind == "affinity" ? [] : [Message.migrationBreaksRule.code]
+        #expect(try begun.warningCodes() == broken + [Message.migrationPausesGuest.code])
     }
 
     @Test("a suspension warns only if the memory does not go to shared storage", arguments: [true, false])

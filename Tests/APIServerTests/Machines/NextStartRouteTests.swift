@@ -20,7 +20,7 @@ struct NextStartRouteTests {
         try await observe(.running)
     }
 
-    private static func raiseFormat(of scene: Scene) async throws {
+    static func raiseFormat(of scene: Scene) async throws {
         for server in await scene.gateway.state.activeServers {
             let hello = ServerHello(
                 server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,

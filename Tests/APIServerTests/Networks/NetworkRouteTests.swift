@@ -170,6 +170,8 @@ import Testing
 
         #expect(wrong.status == 404)
         #expect(try edited.document(MachineDocument.self).fixedAddresses == ["10.0.20.50"])
+        let emptied = try await scene.send("PATCH", "/v1/vms/a", #"{"configuration": "name = 'a'\nvif = []"}"#)
+        #expect(try edited.warningCodes().isEmpty && emptied.warningCodes() == [Message.fixedAddressesChanged.code], "\(emptied.text)")
     }
 
     @Test("the check names the one server that hears nobody, and tells a small MTU from a missing VLAN")

@@ -32,8 +32,8 @@ def test_all_servers_show_the_certificate_without_a_restart(tab, pool, tmp_path)
 
     expect(page.get_by_role("definition").filter(has_text=NAME)).to_be_visible()
     eventually(lambda: all(is_trusted(server, certificate) for server in pool.servers.values()))
-    # `ovm` still trusts the servers by their keys.
-    pool.run("pool", "status")
+    # `ovm` still trusts the servers by their keys, and warns because only five days are left.
+    eventually(lambda: "ovm pool certificate set" in pool.run("pool", "status", "-o", "json", isChecked=False))
 
     page.get_by_role("button", name="Remove", exact=True).click()
     page.get_by_role("dialog").get_by_role("button", name="Remove").click()
