@@ -219,6 +219,17 @@ struct FolderTests {
             await scene.perform(.create(scene.volume("disks/\(String(repeating: "w", count: 300))"), size: .zero), attempt(6)).cause != nil)
         #expect(scene.names() == [])
     }
+
+    @Test("the survey names the snapshot of a foreign disk")
+    func findsSnapshot() async throws {
+        let scene = try await Scene()
+        write("old", to: scene.path("disks/db-flat.vmdk"))
+        write("# Disk DescriptorFile\nparentFileNameHint=\"db.vmdk\"\n", to: scene.path("disks/later.vmdk"))
+
+        let survey = try await scene.storage.survey(of: scene.place)
+
+        #expect(survey.files.compactMap(\.snapshot) == ["disks/later.vmdk"])
+    }
 }
 
 @Suite("The bin")

@@ -147,6 +147,8 @@ package struct StoredFile: Hashable, Sendable {
     package var format: PackageMember.Format?
     /// Whether the file has no note, and is shorter than its partition table or its file system.
     package var isCut = false
+    /// The path of a file with later changes of this disk. Nil for a file with a note.
+    package var snapshot: String?
 
     package init(file: String, bytes: Int64, allocatedBytes: Int64, changed: PoolTime) {
         self.file = file

@@ -63,6 +63,8 @@ package struct AdoptionPlan: Sendable {
     private var postponed: Set<Int> = []
     /// The files of this repository that have lost their end.
     private var cut: Set<String> = []
+    /// The files of this repository that have old data, each with a newer file.
+    private var snapshots: [String: String] = [:]
     private var createdGroups: Set<GroupName> = []
 
     package init(of repository: Repository, for group: GroupReference?, _ review: HypervisorReview) {
@@ -84,6 +86,7 @@ package struct AdoptionPlan: Sendable {
         if let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)) {
             return add(volume.kind == .iso ? .iso : .disk, file.file, volume.name.text, .file(of: volume.id))
         }
+        snapshots[file.file] = file.snapshot
         let isImage = file.file.lowercased().hasSuffix(".iso")
         var present = OracleRepository.Present(of: repository, state)
         add(present.volume(.init(path: file.file, bytes: file.bytes)), isImage ? .iso : .disk, isImage ? .iso : .disk)
@@ -99,6 +102,7 @@ package struct AdoptionPlan: Sendable {
             let values = Description(text: content.descriptions[Description.name(of: .volume, file: file.file)] ?? "").values
             let described = values[.size].flatMap { Int64($0) } ?? 0
             if file.isCut || (file.bytes - 1) >> 20 + 1 < described { cut.insert(file.file) }
+            snapshots[file.file] = file.snapshot
             if values[.kind] == VolumeKind.snapshot.rawValue { ofSnapshots.insert(file.file) }
         }
         // A description is newer than the vm.cfg that Oracle VM has left.
@@ -272,6 +276,15 @@ package struct AdoptionPlan: Sendable {
 
     private func requireWhole(_ volumes: [VolumeDefinition]) throws(APIRefusal) {
         for volume in volumes where volume.repository == .numbered(repository.id) || volume.repository == .named(repository.name) {
+            if case .adopted(let file) = volume.origin, let snapshot = snapshots[file] {
+                throw APIRefusal(
+                    .conflict,
+                    cause: "The file \(APIRefusal.shown(file)) has old data. Later changes are in \(APIRefusal.shown(snapshot)).",
+                    remedy: """
+                        Merge the newest snapshot with `qemu-img convert -O raw SNAPSHOT merged.img`, and put merged.img in the place of \
+                        the old file. Move the snapshots out of the repository. Then adopt again.
+                        """)
+            }
             guard case .adopted(let file) = volume.origin, cut.contains(file) else { continue }
             throw APIRefusal(
                 .conflict, cause: "The file \(APIRefusal.shown(file)) is shorter than its disk was.",

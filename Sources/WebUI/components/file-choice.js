@@ -4,7 +4,9 @@ import { tar } from "../base/tar.js";
 import { count, size } from "../base/words.js";
 import { Icon } from "./icon.js";
 
-export const PACKAGE_FILES = "An OVA, XVA or .tgz file, a disk image, or an .ovf or .vmx file together with its disks";
+export const PACKAGE_FILES =
+  "An OVA, XVA or .tgz file, a disk image, or an .ovf or .vmx file together with its disks. " +
+  "The pool sees only the chosen files. Merge snapshots (-000001.vmdk, .avhdx) first, or you get old data.";
 
 /** @param {string} file */
 export const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");

@@ -132,4 +132,14 @@ struct AdoptionRouteTests {
 
         #expect(answer.status == 400)
     }
+
+    @Test("a disk with a snapshot is left out")
+    func leavesOutOldData() async throws {
+        let storage = try await Self.scene()
+        storage.volumes.add("sharedDisk/old.img", snapshot: "top.qcow2")
+
+        let report = try await Self.adopt(storage, #"{"dryRun": true}"#)
+
+        #expect(Self.results(report).contains("disk old left-out"))
+    }
 }

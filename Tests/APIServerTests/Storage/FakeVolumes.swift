@@ -24,6 +24,11 @@ final class FakeVolumes: VolumePort {
             $0.files.append(StoredFile(file: file, bytes: bytes, allocatedBytes: bytes, changed: PoolTime(milliseconds: FakeClock.start)))
         }
     }
+    func add(_ file: String, snapshot: String) {
+        var stored = StoredFile(file: file, bytes: 1 << 20, allocatedBytes: 0, changed: PoolTime(milliseconds: FakeClock.start))
+        stored.snapshot = snapshot
+        state.withLock { [stored] in $0.files.append(stored) }
+    }
     func add(_ file: String, text: String) {
         add(file, bytes: Int64(text.utf8.count))
         state.withLock { $0.texts[file] = text }

@@ -232,9 +232,16 @@ struct OVFDescriptor {
 
     private func image(of disk: XMLElement, _ machine: inout PackagedMachine) throws(VolumeError) -> PackageImage {
         let name = PlainText.shown(disk.attributes["diskId"] ?? "")
-        guard disk.attributes["parentRef"] ?? "" == "" else {
+        // oVirt lists each file of a chain as a disk, and writes a folder before the identifier of the parent.
+        let child = disks.first { other in
+            guard let parent = other.attributes["parentRef"], !parent.isEmpty else { return false }
+            return PackageFolder.lastPart(of: parent) == disk.attributes["diskId"]
+        }
+        guard child == nil, disk.attributes["parentRef"] ?? "" == "" else {
+            let snapshot = PlainText.shown(child?.attributes["diskId"] ?? name)
             throw folder.descriptor.refusal(
-                "lists the disk \(name) as a snapshot of another disk", "Delete the machine's snapshots, then export the machine again.")
+                "lists the disk \(snapshot) as a snapshot of another disk", "Delete the machine's snapshots, then export the machine again."
+            )
         }
         let capacity = OVFItem.bytes(
             disk.attributes["capacity"].flatMap { Int64(resolved($0, size: machine.size)) },

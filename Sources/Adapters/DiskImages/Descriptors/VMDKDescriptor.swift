@@ -16,6 +16,7 @@ enum VMDKDescriptor {
     static func image(of file: ForeignBytes, in folder: PackageFolder) throws(VolumeError) -> PackageImage? {
         let lines = try file.text().split(whereSeparator: \.isNewline).map { $0.drop(while: \.isWhitespace) }
         let settings = lines.map { $0.lowercased().filter { !$0.isWhitespace } }
+        try refuseSnapshotOfVirtualBox(file, settings)
         let isChild = settings.contains { $0.hasPrefix("parentfilenamehint=") || $0.hasPrefix("parentcid=") && $0 != "parentcid=ffffffff" }
         guard !isChild else {
             throw file.refusal(
@@ -61,6 +62,19 @@ enum VMDKDescriptor {
             }
         }
         return PackageImage(.raw, ForeignBytes(joined, name: file.name, isPacked: true))
+    }
+
+    /// VirtualBox names the parent only by its UUID. QEMU ignores that, and would read zeros for all unchanged data.
+    ///
+    /// - Parameter settings: the lines of the description, in lower case and without blanks.
+    static func refuseSnapshotOfVirtualBox(_ file: ForeignBytes, _ settings: [some StringProtocol]) throws(VolumeError) {
+        let key = "ddb.uuid.parent="
+        for line in settings where line.starts(with: key) {
+            guard line.dropFirst(key.count).contains(where: { $0.isHexDigit && $0 != "0" }) else { continue }
+            throw file.refusal(
+                "is a snapshot of VirtualBox, which has only the latest changes of a disk",
+                "Merge the files with `VBoxManage clonemedium disk FILE merged.vmdk --format VMDK`, then import merged.vmdk.")
+        }
     }
 
     private static func bytes(ofSectors text: Substring) -> Int64? {

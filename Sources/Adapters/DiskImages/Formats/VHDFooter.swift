@@ -4,7 +4,7 @@ import AgentPorts
 enum VHDFooter {
     static let signature = Array("conectix".utf8)
     private static let footerBytes: Int64 = 512
-    private static let differencing: UInt32 = 4
+    static let differencing: UInt32 = 4
 
     static func isAtEnd(of image: ForeignBytes) throws(VolumeError) -> Bool { try image.has(signature, at: image.length - footerBytes) }
 

@@ -12,6 +12,7 @@ enum VHDXHeader {
     // The identifiers as they are in a file.
     private static let metadataRegion = identifier(0x8B7C_A206, 0x4790, 0x4B9A, 0xB8FE_575F_050F_886E)
     private static let fileParameters = identifier(0xCAA1_6737, 0xFA36, 0x4D43, 0xB3B6_33F0_AA44_E76B)
+    private static let parentLocator = identifier(0xA8D3_5F2D, 0xB30B, 0x454D, 0xABF7_D3D8_4834_AB0C)
     private static let diskSize = identifier(0x2FA5_4224, 0xCD1B, 0x4876, 0xB211_5DBE_D83B_F4B8)
 
     /// Returns the size of the disk in bytes.
@@ -27,6 +28,19 @@ enum VHDXHeader {
         }
         guard let size else { throw damaged(image) }
         return size
+    }
+
+    /// Nil if the file names no parent.
+    static func placeOfParentLocator(in image: ForeignBytes) throws(VolumeError) -> Int64? {
+        let regions = Fields(bytes: try image.bytes(at: regionTables[0], count: tableBytes), order: .little)
+        let all = entries(in: regions, count: Int(regions.number(at: 8, as: UInt32.self)), from: 16)
+        guard let entry = all.first(where: { identifier(at: $0, regions) == metadataRegion }) else { throw damaged(image) }
+        let region = Int64(clamping: regions.number(at: entry + 16, as: UInt64.self))
+        guard region < JoinedBytes.longest else { throw damaged(image) }
+        let table = Fields(bytes: try image.bytes(at: region, count: tableBytes), order: .little)
+        let items = entries(in: table, count: Int(table.number(at: 10, as: UInt16.self)), from: 32)
+        guard let item = items.first(where: { identifier(at: $0, table) == parentLocator }) else { return nil }
+        return region + Int64(table.number(at: item + 16, as: UInt32.self))
     }
 
     private static func metadata(of image: ForeignBytes, at region: Int64) throws(VolumeError) -> Int64 {

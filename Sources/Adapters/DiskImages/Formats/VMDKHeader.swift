@@ -35,6 +35,7 @@ enum VMDKHeader {
     private static func check(_ bytes: [UInt8], of image: ForeignBytes, isWhole: Bool) throws(VolumeError) {
         let text = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self).lowercased()
         let lines = text.split(whereSeparator: \.isNewline).map { $0.filter { $0 != " " && $0 != "\t" } }
+        try VMDKDescriptor.refuseSnapshotOfVirtualBox(image, lines)
         let parents = lines.filter { $0.hasPrefix("parentcid=") }
         guard !text.contains("parentfilenamehint"), parents.allSatisfy({ $0 == "parentcid=ffffffff" }) else {
             throw image.refusal("depends on a parent VMDK file", advice)

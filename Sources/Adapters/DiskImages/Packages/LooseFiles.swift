@@ -17,6 +17,7 @@ package struct LooseFiles: Sendable {
     /// - Parameter path: a descriptor, or the folder with one.
     /// - Returns: nil for any other file, which is uploaded as it is.
     package init?(at path: String) throws(VolumeError) {
+        try LocalSnapshots.requireNewest([path])
         guard let (folder, name, format) = try Self.descriptor(at: path) else { return nil }
         let descriptor = ForeignBytes(try OpenImage("\(folder)/\(name)", name: name), name: name)
         if format == .vmdk, try !VMDKDescriptor.isDescriptor(descriptor), name == PackageFolder.lastPart(of: path) { return nil }
@@ -42,6 +43,7 @@ package struct LooseFiles: Sendable {
         let manifests =
             all.filter { $0.lowercased() == "\(name.dropLast(4).lowercased()).mf" } + own.filter { $0.lowercased().hasSuffix(".mf") }
         if format == .ovf, let manifest = manifests.first { _ = try files.file(manifest) }
+        try LocalSnapshots.requireNewest(files.used.map { "\(folder)/\($0)" })
         self.folder = folder
         names = files.used
         unused = own.filter { name in
@@ -65,7 +67,7 @@ package struct LooseFiles: Sendable {
         return (path, name, format)
     }
 
-    private static func files(in folder: String) throws(VolumeError) -> [String] {
+    static func files(in folder: String) throws(VolumeError) -> [String] {
         do { return try FileManager.default.contentsOfDirectory(atPath: folder).filter { !$0.hasPrefix(".") }.sorted() } catch {
             throw VolumeError(.other, "The folder \(folder) cannot be read. Check its permissions.")
         }

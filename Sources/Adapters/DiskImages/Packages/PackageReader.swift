@@ -82,6 +82,12 @@ struct PackageReader {
     }
 
     private func describe(_ archive: TarArchive, isChecked: Bool) throws(VolumeError) -> DescribedPackage {
+        var headers = SnapshotChains.Headers()
+        for member in archive.files where isChecked && isWanted() { headers.add(member) }
+        let chains = SnapshotChains(headers)
+        // The advice for an archive with several disks would lead to the import of the old one.
+        let hasMachine = archive.files.contains { member in DescriptorFormat.allCases.contains { $0 != .vmdk && $0.matches(member.name) } }
+        if !hasMachine { try chains.requireNewest(archive.files.map(\.name)) }
         guard let (descriptor, format) = try DescriptorFormat.choose(among: archive.files.map(\.name), in: file.name),
             let found = archive.file(descriptor)
         else {
@@ -95,6 +101,7 @@ struct PackageReader {
         }
         let folder = PackageFolder(around: found) { archive.file($0) }
         var package = try format.read(folder)
+        try chains.requireNewest(folder.used)
         // Logs, lists of snapshots and the like are nothing that a guest has.
         let quiet = [".mf", ".nvram", ".log", ".vmsd", ".vmxf", ".hlog", ".scoreboard", "-ctk.vmdk"]
         let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }

@@ -11,12 +11,17 @@ extension FolderEngine {
 
     func survey() throws(StorageStop) -> RepositorySurvey {
         var survey = RepositorySurvey(files: [])
-        try look(in: openRoot(), prefix: "", depth: 1, &survey)
+        var headers = SnapshotChains.Headers()
+        try look(in: openRoot(), prefix: "", depth: 1, &survey, &headers)
+        let chains = SnapshotChains(headers)
+        for index in survey.files.indices where survey.files[index].label == nil {
+            survey.files[index].snapshot = chains.snapshot(of: survey.files[index].file)
+        }
         return survey
     }
 
     private func look(
-        in folder: OpenFolder, prefix: String, depth: Int, _ survey: inout RepositorySurvey
+        in folder: OpenFolder, prefix: String, depth: Int, _ survey: inout RepositorySurvey, _ headers: inout SnapshotChains.Headers
     ) throws(StorageStop) {
         // Names with a dot at the beginning belong to the engine.
         for name in try folder.names() where name.first != "." {
@@ -30,7 +35,8 @@ extension FolderEngine {
                     file: prefix + name, bytes: status.bytes, allocatedBytes: status.allocatedBytes, changed: status.modified)
                 file.label = try Location(folder: folder, name: name).note()?.label
                 if file.label == nil {
-                    let start = Self.start(of: name, in: folder)
+                    headers.add(file.file, length: status.bytes) { Self.bytes(of: name, in: folder, at: $0, most: $1) }
+                    let start = Self.bytes(of: name, in: folder, at: 0, most: RawContent.startBytes)
                     file.format = PackageMember.Format(beginningWith: start)
                     file.isCut = file.format == nil && RawContent.statedSize(beginningWith: start) ?? 0 > Double(status.bytes)
                 }
@@ -45,7 +51,7 @@ extension FolderEngine {
                 if try inner?.status(of: RepositoryMarker.name) != nil {
                     survey.addUnusable(prefix + name, .repository)
                 } else if let inner {
-                    try look(in: inner, prefix: "\(prefix)\(name)/", depth: depth + 1, &survey)
+                    try look(in: inner, prefix: "\(prefix)\(name)/", depth: depth + 1, &survey, &headers)
                 }
             } else {
                 survey.addUnusable(prefix + Self.printable(name), Self.fault(of: name, status))
@@ -53,8 +59,8 @@ extension FolderEngine {
         }
     }
 
-    private static func start(of name: String, in folder: OpenFolder) -> [UInt8] {
-        do throws(StorageStop) { return try folder.open(name, O_RDONLY)?.read(limit: RawContent.startBytes) ?? [] } catch { return [] }
+    private static func bytes(of name: String, in folder: OpenFolder, at offset: Int64, most count: Int) -> [UInt8] {
+        do throws(StorageStop) { return try folder.open(name, O_RDONLY)?.read(limit: count, at: offset) ?? [] } catch { return [] }
     }
 
     /// The reason why the survey neither lists a file nor opens a folder.
