@@ -142,6 +142,24 @@ struct ForeignPackageTests {
         #expect(error?.message.contains(cause) == true, "\(error?.message ?? "")")
     }
 
+    @Test("a split disk of Workstation keeps its bytes, and is refused if a file is cut", arguments: ["Sparse", "Flat"])
+    func readsSplitDisk(kind: String) async throws {
+        // QEMU splits only at 2 GiB, so the descriptor gets the file of a second disk. The writes are not in the order of the disk.
+        try shell(
+            """
+            for name in a b; do qemu-img create -q -f vmdk -o subformat=twoGbMaxExtent\(kind) $name.vmdk 33M; done
+            sed -i "/^RW/a $(grep ^RW b.vmdk)" a.vmdk; rm b.vmdk
+            qemu-io -c 'write -P 1 65M 1M' -c 'write -P 2 32700k 1200k' -c 'write -P 3 512 512' a.vmdk
+            """)
+        try workshop.run(["tar", "-cf", "a.tar"] + (try #require(try LooseFiles(at: workshop.path("a.vmdk")))).names)
+
+        let member = try #require(try await tool.inspect(workshop.path("a.tar"), name: "a.tar").members.first)
+        try await tool.convert(member, of: workshop.path("a.tar"), to: workshop.path("draft")) { _ in }
+
+        try shell("qemu-img convert a.vmdk expected; cmp expected draft; truncate -s -512 b-?001.vmdk")
+        #expect(throws: VolumeError.self) { _ = try LooseFiles(at: workshop.path("a.vmdk")) }
+    }
+
     // MARK: XenServer
 
     private static func record(_ kind: String, _ reference: String, _ fields: [String: String]) -> String {

@@ -42,6 +42,7 @@ let package = Package(
             of: "DiskImages", layer: "Adapters",
             [
                 "Reading/ForeignBytes", "Reading/PlainText", "Reading/Fields", "Reading/JoinedBytes", "Formats/PartitionTable",
+                "Formats/SparseExtent",
                 "Packages/TarArchive", "Packages/XVAArchive", "Packages/XXHash", "Packages/PackageFolder", "Packages/DescribedPackage",
                 "Descriptors/XMLReader", "Descriptors/XMLElement", "Descriptors/DescriptorFormat", "Descriptors/MachineParts",
                 "Descriptors/OVFDescriptor", "Descriptors/OVFItem", "Descriptors/VMXDescriptor", "Descriptors/VMDKDescriptor",

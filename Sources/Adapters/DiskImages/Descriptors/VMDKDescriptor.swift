@@ -2,7 +2,7 @@ import AgentPorts
 
 /// The text file of a VMDK disk whose data is in other files, such as `web-flat.vmdk` on ESXi (VMware Virtual Disk Format 5.0).
 ///
-/// QEMU never sees this text. The data files are raw, so they need no program.
+/// QEMU never sees this text. The data files are raw or a `SparseExtent`, so they need no program.
 enum VMDKDescriptor {
     private static let mostExtents = 900
 
@@ -40,6 +40,12 @@ enum VMDKDescriptor {
             switch words[2] {
             case "ZERO": try joined.appendZeros(length, of: file)
             case "VMFSRDM", "VMFSRAW": return nil
+            case "SPARSE":
+                guard parts.count == 3 else { throw file.isIncomplete }
+                guard let data = try folder.file(String(parts[1])) else { throw folder.lacks(String(parts[1])) }
+                let extent = try SparseExtent(data, length: length)
+                try folder.spend(tables: extent.tables)
+                try extent.append(to: &joined)
             case "VMFS", "FLAT":
                 guard parts.count == 3, let start = bytes(ofSectors: parts[2].split(whereSeparator: \.isWhitespace).first ?? "0") else {
                     throw file.isIncomplete

@@ -13,6 +13,8 @@ final class PackageFolder {
     private var known: Set<String>
     /// Bounds the work of a reader, which cannot be cancelled.
     private var lookups = 50_000
+    /// The same for the tables of split disks. These describe 8 TiB.
+    private var tables = 1 << 18
 
     private static let mostChunks = 900
 
@@ -44,6 +46,15 @@ final class PackageFolder {
             return file
         }
         return nil
+    }
+
+    /// Counts the tables of a `SparseExtent` before they are read.
+    func spend(tables count: Int) throws(VolumeError) {
+        guard count <= tables else {
+            throw descriptor.refusal(
+                "has more than 8 TiB in split disks", "Join each with `qemu-img convert -O vmdk DISK.vmdk joined.vmdk`, and use that.")
+        }
+        tables -= count
     }
 
     /// The same for a file that may be split into chunks, such as `disk.vmdk.000000000` (DSP0243 §7.1).
