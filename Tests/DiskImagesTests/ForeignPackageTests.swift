@@ -60,6 +60,14 @@ struct ForeignPackageTests {
         for name in ["bomb", "sparse"] { #expect(await refused(name, by: DiskImageTool(limits: limits)).contains("grows too much")) }
     }
 
+    @Test("an OVA file that is cut just before its manifest is refused")
+    func refusesCutOVA() async throws {
+        _ = try OVAFile(workshop).make()
+        try shell("tar -b 1 -cf - shop.ovf *.vmdk tools.iso | head -c -1024 > cut")
+
+        #expect(await refused("cut").contains("is cut off"))
+    }
+
     // MARK: ESXi
 
     private static let vmx = """

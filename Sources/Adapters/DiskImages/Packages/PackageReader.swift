@@ -74,6 +74,12 @@ struct PackageReader {
             _ = try stream?.measure()
         } else {
             let archive = try TarArchive(content)
+            // An archive that is cut between two files looks whole. With a manifest, the checksums decide.
+            guard archive.hasEnd || archive.files.contains(where: { $0.name.lowercased().hasSuffix(".mf") }) else {
+                throw file.refusal(
+                    "is cut off: it has neither the end of a tar archive nor a manifest",
+                    "Copy it again. If you know that it is whole, unpack it with `tar -xf FILE`, and import the result.")
+            }
             // The decompressor finishes before any reader goes back.
             _ = try stream?.measure()
             package = try describe(archive, isChecked: isChecked)

@@ -7,6 +7,8 @@ struct TarArchive {
     /// In the order of the archive.
     private(set) var files: [ForeignBytes] = []
     private var places: [String: Int] = [:]
+    /// Whether the archive has the block of zeros that marks its end.
+    private(set) var hasEnd = false
 
     init(_ archive: ForeignBytes) throws(VolumeError) {
         var reader = TarReader(archive)
@@ -20,6 +22,7 @@ struct TarArchive {
             files.append(file)
             try file.readAhead()
         }
+        hasEnd = reader.hasEnd
     }
 
     func file(_ name: String) -> ForeignBytes? { places[name].map { files[$0] } }
@@ -35,6 +38,7 @@ struct TarReader {
 
     private let archive: ForeignBytes
     private var offset: Int64 = 0
+    private(set) var hasEnd = false
     /// The values that extension headers have for the next file, by their keys in pax.
     private var records: [String: String] = [:]
     /// The stretches of data that all sparse files together may still have.
@@ -54,7 +58,8 @@ struct TarReader {
         for _ in 0..<Self.mostHeadersInRow {
             guard offset < archive.length else { return nil }
             let header = try nextBlock()
-            guard header.contains(where: { $0 != 0 }) else { return nil }
+            hasEnd = header.allSatisfy { $0 == 0 }
+            guard !hasEnd else { return nil }
             guard Self.isSound(header), let ownLength = Self.number(header[124..<136]) else { throw damaged }
             let type = Unicode.Scalar(header[156])
             guard !"xgLK".unicodeScalars.contains(type) else {
