@@ -122,4 +122,18 @@ struct FormatTests {
 
         #expect(text?.hasPrefix("disk \(message)") == true, "\(text ?? "accepted")")
     }
+
+    @Test("the format raw accepts an ISO file and an odd size, and fills the last sector", arguments: ["odd", "odd.gz"])
+    func acceptsRaw(name: String) async throws {
+        let data = [UInt8](repeating: 7, count: 0x8001) + Array("CD001".utf8)
+        try workshop.write(data, to: "odd")
+        try workshop.run("gzip", "-k", "odd")
+
+        let member = try #require(try await tool.inspect(workshop.path(name), name: name, isRaw: true).members.first)
+        try await tool.convert(member, of: workshop.path(name), to: workshop.path("draft")) { _ in }
+
+        let expected = data + [UInt8](repeating: 0, count: 506)
+        #expect(member.isUnrecognised)
+        #expect(try workshop.read("draft") == expected)
+    }
 }

@@ -29,7 +29,7 @@ struct PretendedImages: ImageWork {
         self.converting = converting
     }
 
-    func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents {
+    func inspect(_ path: String, name: String, isRaw: Bool) async throws(VolumeError) -> PackageContents {
         await inspecting(name)
         guard read(path) != "hostile" else { throw VolumeError(.other, "The image is hostile. Use another one.") }
         return PackageContents(members: [PackageMember(name: name, format: .raw, length: 1, size: Mebibytes(1))])

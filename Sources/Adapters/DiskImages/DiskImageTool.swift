@@ -16,11 +16,13 @@ package struct DiskImageTool: Sendable {
     /// Looks at an uploaded file. Refuses everything that could reach other files of the server. The files of a package are compared
     /// with its checksums, so this takes as long as reading the whole package.
     ///
-    /// - Parameter name: the name of the file for people. A single disk image gets it, too.
-    package func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents {
+    /// - Parameters:
+    ///   - name: the name of the file for people. A single disk image gets it, too.
+    ///   - isRaw: whether an ISO file, and data that ends within a sector, count as raw data.
+    package func inspect(_ path: String, name: String, isRaw: Bool = false) async throws(VolumeError) -> PackageContents {
         try await threads.run { (stop) throws(VolumeError) in
             let file = ForeignBytes(try OpenImage(path, name: name), name: name)
-            let contents = try PackageReader(of: file, limits) { stop.isOff }.contents()
+            let contents = try PackageReader(of: file, limits, isRaw: isRaw) { stop.isOff }.contents()
             try stop.check()
             var members: [PackageMember] = []
             for member in contents.members {
@@ -60,7 +62,7 @@ package struct DiskImageTool: Sendable {
             let file = ForeignBytes(source, name: member.name)
             let image =
                 try member.isPacked
-                ? PackageReader(of: file, limits) { stop.isOff }.bytes(of: member)
+                ? PackageReader(of: file, limits, isRaw: member.format == .raw) { stop.isOff }.bytes(of: member)
                 : file.part(at: member.offset, length: member.length, name: member.name)
             // The file must still be the one that was inspected. Any bytes are raw data.
             let header = member.format == .raw ? nil : try ImageHeader(of: image)

@@ -5,7 +5,7 @@ package import PoolModel
 /// The work on disk images that came from outside. It has a module of its own, because such images are hostile.
 package protocol ImageWork: Sendable {
     /// Looks at an uploaded file.
-    func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents
+    func inspect(_ path: String, name: String, isRaw: Bool) async throws(VolumeError) -> PackageContents
 
     /// Refuses a file that is no complete raw disk, or no complete ISO file.
     func requireKnownData(in path: String, name: String, isCD: Bool) async throws(VolumeError)

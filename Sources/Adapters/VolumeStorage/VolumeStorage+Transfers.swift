@@ -134,7 +134,7 @@ extension VolumeStorage {
             do { try await Task.sleep(for: .milliseconds(100)) } catch { throw .cancelled }
         }
         defer { memory.withLock { _ = $0.inspected.remove(work.tenant) } }
-        do throws(VolumeError) { return try await images.inspect(path, name: name) } catch {
+        do throws(VolumeError) { return try await images.inspect(path, name: name, isRaw: work.volume.label.isRaw) } catch {
             throw Task.isCancelled ? .cancelled : .failed(error)
         }
     }

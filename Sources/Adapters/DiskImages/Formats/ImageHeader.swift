@@ -12,10 +12,11 @@ struct ImageHeader: Hashable, Sendable {
 
     static let sectorBytes: Int64 = 512
 
+    /// - Parameter isRaw: whether an ISO file, and data that ends within a sector, count as raw data.
     /// - Throws: a refusal with its reason.
-    init(of image: ForeignBytes) throws(VolumeError) {
+    init(of image: ForeignBytes, isRaw: Bool = false) throws(VolumeError) {
         let start = try image.bytes(at: 0, most: 16)
-        format = try Self.format(of: image, start: start)
+        format = try Self.format(of: image, start: start, isRaw: isRaw)
         switch format {
         case .raw: bytes = image.length
         case .qcow2: bytes = try QCOW2Header.check(image)
@@ -36,11 +37,16 @@ struct ImageHeader: Hashable, Sendable {
         }
     }
 
-    private static func format(of image: ForeignBytes, start: [UInt8]) throws(VolumeError) -> PackageMember.Format {
+    private static func format(of image: ForeignBytes, start: [UInt8], isRaw: Bool) throws(VolumeError) -> PackageMember.Format {
         if let format = PackageMember.Format(beginningWith: start) { return format }
         // A VHD file of fixed size is raw data with a footer.
         if try VHDFooter.isAtEnd(of: image) { return .vhd }
         try ForeignFormat.refuse(image, start: start)
+        if isRaw { return .raw }
+        if try image.has(Array("CD001".utf8), at: 0x8001) {
+            throw image.refusal(
+                "is an ISO file", "Upload it with `ovm iso upload`, or make a disk with `ovm disk import FILE --format raw`.")
+        }
         guard image.length > 0, image.length % sectorBytes == 0 else {
             throw image.refusal(
                 "is not a valid disk image. The format is unknown, and the size is not a multiple of 512 bytes",
@@ -82,7 +88,6 @@ private struct ForeignFormat {
         ForeignFormat(
             [0x28, 0xB5, 0x2F, 0xFD], "is compressed several times", "Decompress it with `unzstd FILE`, then upload the result."),
         ForeignFormat("PK".utf8 + [3, 4], "is a ZIP file", "Unpack it with `unzip FILE`, then upload the disk image."),
-        ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it as such (`ovm iso upload`)."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
         ForeignFormat(

@@ -13,11 +13,14 @@ struct PackageReader {
     private static let mostTextBytes = 48 << 10
 
     private let file: ForeignBytes
+    private let isRaw: Bool
     private let allowance: DecompressedBytes.Allowance
     private let isWanted: () -> Bool
 
     /// - Parameter isWanted: asked again and again. The work ends when it returns false.
-    init(of file: ForeignBytes, _ limits: ImageLimits = ImageLimits(), while isWanted: @escaping () -> Bool = { true }) {
+    init(of file: ForeignBytes, _ limits: ImageLimits = ImageLimits(), isRaw: Bool = false, while isWanted: @escaping () -> Bool = { true })
+    {
+        self.isRaw = isRaw
         self.file = file
         self.isWanted = isWanted
         allowance = DecompressedBytes.Allowance(forPackageOf: file.length, limits, while: isWanted)
@@ -133,7 +136,7 @@ struct PackageReader {
             try content.readAhead()
             bytes = try content.part(at: 0, length: try stream.measure(), name: bytes.name)
         }
-        let header = image.content == .image ? try ImageHeader(of: bytes) : nil
+        let header = image.content == .image ? try ImageHeader(of: bytes, isRaw: isRaw) : nil
         let (format, size) = (header?.format ?? .raw, header?.bytes ?? bytes.length)
         try ImageHeader.check(size: size, of: bytes)
         // The server needs room for a copy of such an image, and the quota counts only the disk.
@@ -147,6 +150,7 @@ struct PackageReader {
         switch image.content {
         case .image where format == .raw:
             record.isUnrecognised = try !RawContent.isKnownDisk(bytes) || Mebibytes(roundingUp: image.statedSize ?? 0) > record.size
+            if bytes.length % ImageHeader.sectorBytes != 0 { record.isUnrecognised = true }
         case .image: break
         case .raw: record.isUnrecognised = try RawContent.isCut(bytes)
         case .cd: do { try RawContent.require(bytes, isCD: true) } catch { record.isUnrecognised = true }
