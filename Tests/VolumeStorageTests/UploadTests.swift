@@ -199,4 +199,20 @@ struct UploadTests {
         guard case .done(let findings) = first else { return #expect(Bool(false), "\(first)") }
         #expect(findings.contents != nil && findings.digest != nil)
     }
+
+    @Test("an import notices damage to a kept package")
+    func noticesDamage() async throws {
+        let scene = try await Scene()
+        let member = PackageMember(name: "a", format: .raw, length: 5, size: Mebibytes(1))
+        let operation = StorageOperation.importDisk(
+            scene.volume("disks/new.img"), from: scene.volume("packages/a", number: 2), member: member,
+            digest: SHA256Digest(of: "sound".utf8))
+
+        write("wound", to: scene.path("packages/a"))
+        #expect(await scene.perform(operation, attempt(5)).cause?.contains("damaged") == true)
+        #expect(scene.names().isEmpty)
+
+        write("sound", to: scene.path("packages/a"))
+        #expect(await scene.perform(operation, attempt(6)).cause == nil)
+    }
 }

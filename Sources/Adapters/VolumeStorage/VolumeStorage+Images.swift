@@ -4,11 +4,18 @@ import PoolModel
 
 // Other programs make these volumes, under the eyes of `ImageWork`.
 extension VolumeStorage {
-    func importDisk(_ work: Work, _ package: VolumePlace, _ member: PackageMember) async throws(StorageStop) -> StorageFindings {
+    func importDisk(_ work: Work, _ package: VolumePlace, _ member: PackageMember, _ digest: SHA256Digest?) async throws(StorageStop)
+        -> StorageFindings
+    {
         let source = engine(for: package.repository)
         // The copy is the draft of a name that no volume can have. So the engine deletes it after a crash, too.
         let copy = "\(work.file)+"
         return try await make(work, size: member.isCD ? .zero : member.size) { () throws(StorageStop) in
+            if let digest {
+                try await threads.run { (stop) throws(StorageStop) in
+                    try self.soundPackages.require(digest, of: try source.open(package.file), as: package, stop)
+                }
+            }
             let (path, draft, scratch) = try await threads.run { (_) throws(StorageStop) in
                 let package = try source.open(package.file)
                 try work.engine.requireSpace(for: min(member.length, member.size.bytes, try package.length()))

@@ -85,8 +85,8 @@ extension VolumeStorage {
             return try await receive(upload, kind, bytes, digest)
         case .download(let place, let kind, let url, let digest):
             return try await download(work(place), kind, url, digest)
-        case .importDisk(let place, let package, let member):
-            return try await importDisk(work(place), package, member)
+        case .importDisk(let place, let package, let member, let digest):
+            return try await importDisk(work(place), package, member, digest)
         case .export(let place, let disks, let recipe):
             return try await ExportWriter(storage: self, work: work(place)).write(disks, recipe)
         case .writeFirstBoot:

@@ -110,6 +110,7 @@ extension VolumeStorage {
         }
         let contents = try await inspect(file.path, work, kind)
         var findings = try await threads.run { (stop) throws(StorageStop) in
+            if kind == .package { try self.soundPackages.add(file, as: work.volume) }
             // A guest sees only whole sectors.
             if kind == .disk || kind == .templateDisk { try file.setLength((file.length() + 511) / 512 * 512) }
             return try work.engine.publish(work.volume, as: work.attempt, size: .zero, digest: digest, stop)

@@ -36,6 +36,7 @@ package final class VolumeStorage: VolumePort {
     let backups: (any BackupStorePort)?
     let threads = StorageThreads()
     let pace: CopyPace
+    let soundPackages = SoundPackages()
     let memory = Mutex(Memory())
     private let trials = CloningTrials()
     private let binSizes = BinSizes()

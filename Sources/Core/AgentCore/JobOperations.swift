@@ -103,7 +103,7 @@ struct JobOperations {
             guard let package = self.volume(reference), let from = self.place(of: package.id),
                 let member = package.contents?.members.first(where: { $0.name == name })
             else { return nil }
-            return .importDisk(place, from: from, member: member)
+            return .importDisk(place, from: from, member: member, digest: package.digest)
         case .exported(let recipe):
             let sources = recipe.disks.compactMap { disk in
                 self.place(of: disk.volume).map { ExportSource($0, size: state.volumes[disk.volume]?.size ?? .zero) }

@@ -131,8 +131,8 @@ package enum StorageOperation: Hashable, Sendable {
     /// Waits until clients have sent all bytes. A server inspects one package of each tenant at a time. Managers have no tenant.
     case receive(VolumePlace, kind: VolumeKind, bytes: Int64, SHA256Digest?, tenant: Tenant? = nil)
     case download(VolumePlace, kind: VolumeKind, url: String, SHA256Digest?)
-    /// Converts one disk image of an uploaded package to a raw volume.
-    case importDisk(VolumePlace, from: VolumePlace, member: PackageMember)
+    /// Converts one disk image of an uploaded package to a raw volume. The package must still have the digest of its upload.
+    case importDisk(VolumePlace, from: VolumePlace, member: PackageMember, digest: SHA256Digest? = nil)
     /// Makes a file of an export. The findings have its length and its digest.
     case export(VolumePlace, from: [ExportSource], ExportRecipe)
     case writeFirstBoot(VolumePlace, FirstBoot)

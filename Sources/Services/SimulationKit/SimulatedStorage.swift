@@ -148,7 +148,7 @@ extension StorageOperation {
         case .keepMemory(let place, _): (place, Mebibytes(1))
         case .restoreMemory: nil
         case .export(let place, let disks, _): (place, disks.reduce(.zero) { $0 + $1.size })
-        case .importDisk(let place, _, let member): (place, member.size)
+        case .importDisk(let place, _, let member, _): (place, member.size)
         case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete, .move: nil
         }
     }
