@@ -127,4 +127,15 @@ struct TemplateTests {
         _ = try pool.scene.task(pool.scene.apply(.createVolume(clone), by: groups.leo))
         expectRefused(pool.scene.apply(.template(.numbered(template.id), .delete), by: groups.leo), .notAllowed)
     }
+
+    @Test("a template leaves the pool with its repository, and no job deletes its files")
+    func leavesWithRepository() throws {
+        var pool = try StorageScene()
+        _ = try template(in: &pool)
+
+        let result = pool.scene.apply(.repository(.numbered(pool.main), .remove))
+
+        #expect(result == .done(.none))
+        #expect(pool.scene.state.templates.isEmpty && pool.scene.state.storageJobs.isEmpty && pool.scene.state.inconsistency == nil)
+    }
 }

@@ -98,6 +98,7 @@ extension Message {
     package static let templateNeedsDisk = Message(code: "template-needs-disk")
     package static let templateNeedsTemplateDisks = Message(code: "template-needs-template-disks")
     package static let templateOfImportStays = Message(code: "template-of-import-stays")
+    package static let templateLeftWithRepository = Message(code: "template-left-with-repository")
     package static let templateWasChanged = Message(code: "template-was-changed")
     package static let templateWasCreated = Message(code: "template-was-created")
     package static let templateWasDeleted = Message(code: "template-was-deleted")

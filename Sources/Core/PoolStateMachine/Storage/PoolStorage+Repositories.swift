@@ -92,7 +92,7 @@ extension PoolStorage {
         return .none
     }
 
-    /// Removes a repository with all its volumes from the state. The files stay.
+    /// Removes a repository with all its volumes and templates from the state. The files stay.
     private mutating func remove(_ repository: Repository, _ pool: StorageSurroundings, _ context: inout ApplyContext) throws(Refused) {
         let jobs = jobs(on: repository.id)
         if let job = jobs.first(where: { $0.server != nil }) {
@@ -102,7 +102,9 @@ extension PoolStorage {
         let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0, in: pool.machines) }
         let user = users.compactMap { pool.machines.stored($0)?.machine.name }.min()
         if let user { throw Refused(.repositoryInUse, .repositoryUsedByMachine(repository: repository.name, vm: user)) }
-        let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
+        // The deletion of a template deletes its files. So a template leaves with its repository, unless a part of it would stay.
+        let leaving = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }
+        let template = leaving.filter { $0.volumes.contains { volumes[$0]?.repository != repository.id } }.map(\.name).min()
         if let template {
             throw Refused(.repositoryInUse, .repositoryUsedByTemplate(repository: repository.name, template: template))
         }
@@ -117,6 +119,11 @@ extension PoolStorage {
                 ? .repositoryRemovedDuringSetup
                 : .neededRepositoryRemoved(repository: repository.name)
             giveUp(job, cause, pool, &context)
+        }
+        for template in leaving.sorted(by: { $0.name < $1.name }) where templates[template.id] != nil {
+            change { $0.templates[template.id] = nil }
+            let news = Message.templateLeftWithRepository(template: template.name, repository: repository.name)
+            context.note(.template, template.name.text, .templateDeleted, news, template.owners)
         }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         change { $0.repositories[repository.id] = nil }

@@ -36,8 +36,8 @@ extension API {
         Endpoint(
             .delete, "/v1/repositories/{name}", for: .manager, "Removes a repository from the pool. Its files stay.",
             """
-            For managers. Refused while a virtual machine, a template or a task uses a volume there. The repository can be added again \
-            later.
+            For managers. Refused while a virtual machine or a task uses a volume there, or a template has only some of its disks there. \
+            Its other templates leave the pool too. The repository can be added again later.
             """,
             mayBeginTask: true, problems: [.notFound, .conflict])
     }

@@ -182,8 +182,8 @@ enum StorageWords {
         {task}`].{@task-watch {task}}
         """,
         .repositoryUsedByTemplate: """
-        Repository "{repository}" cannot be removed, because template "{template}" has a disk in it. => Delete the template[: `ovm \
-        template delete {template}`].{@template-rm {template}}
+        Repository "{repository}" cannot be removed, because template "{template}" has disks in it and in another repository. => If you \
+        no longer need its files, delete the template[: `ovm template delete {template}`].{@template-rm {template}}
         """,
         .repositoryWasRemoved: "Repository \"{repository}\" was removed from the pool. Its files were kept.",
         .serverCannotManageStorage: """
@@ -225,6 +225,7 @@ enum StorageWords {
         .templateOfImportStays: """
         The import of template "{template}" did not complete, and the pool could not delete the template. {cause}
         """,
+        .templateLeftWithRepository: "Template \"{template}\" has left the pool with repository \"{repository}\". Its files were kept.",
         .templateWasChanged: "Template \"{template}\" was changed.",
         .templateWasCreated: "Template \"{template}\" was created.",
         .templateWasDeleted: "Template \"{template}\" was deleted. The deletion of its disks continues in the background.",

@@ -215,8 +215,8 @@ struct StorageCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete", abstract: "Remove a repository from the pool, without deleting its files.",
             discussion: """
-                You cannot remove a repository while a virtual machine or a template uses a disk in it. After the removal, the pool no \
-                longer lists the repository's disks and ISO files.
+                You cannot remove a repository while a virtual machine uses a disk in it. After the removal, the pool no \
+                longer lists the repository's disks, ISO files and templates.
 
                   ovm storage delete old --reason "replaced"
                 """)
