@@ -84,7 +84,9 @@ export const ACTIONS = table({
     word: "Disable", noun: "plan", icon: "off", danger: DISRUPTIVE, warning: "Its machines get no further backups from it.",
   },
   "remove-target": deletion("target", "The backups stay, but the pool deletes its copy of the key. Without the recovery sheet, they are lost.", "Remove"),
-  "remove-repository": deletion("repository", "The pool forgets its disks. The files stay, and you can add it again.", "Remove"),
+  "remove-repository": deletion(
+    "repository", "The pool forgets its disks and templates. The files stay, and you can add it again.", "Remove",
+  ),
   "replace-authority": {
     word: "Replace", noun: "the authority of", danger: DESTRUCTIVE,
     warning: "Browsers that trust the present authority warn again. Unused join tokens become invalid.",
