@@ -84,8 +84,8 @@ struct SnapshotTests {
 
     @Test("the advised command gives a disk with the newest bytes", arguments: ["vmdk", "qcow2"])
     func merges(format: String) async throws {
-        try shell("f=\(format); new $f a 1M; new $f -F $f -b a c; new $f -F $f -b c 'b 2'")
-        try shell("qemu-io -c 'write -P 1 0 1M' c; qemu-io -c 'write -P 2 0 512' 'b 2'")
+        try shell("f=\(format); new $f a 1M; new $f -F $f -b a c; qemu-io -c 'write -P 1 0 1M' c; new $f -F $f -b c 'b 2'")
+        try shell("qemu-io -c 'write -P 2 0 512' 'b 2'")
         let path = workshop.path("merged.vmdk")
 
         try shell(String(try #require(refusedByClient("a").split(separator: "`").dropFirst().first)))

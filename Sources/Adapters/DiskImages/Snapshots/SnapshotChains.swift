@@ -89,10 +89,12 @@ package struct SnapshotChains {
             let newest = ends(after: path)
             let first = newest.first ?? child
             let names = ([first] + newest.dropFirst().prefix(7)).map { PlainText.shown($0) }.joined(separator: ", ")
+            // A program would convert a file without a readable link as if it were a whole disk.
+            let isLinked = headers.links[first].map { !$0.parentNames.isEmpty || !$0.parentIdentities.isEmpty } ?? false
             // The operator pastes the command into a shell, and a stranger may have chosen the name.
-            let isExact = newest.count == 1 && PlainText.shown(first) == first && !first.contains("'")
+            let isExact = isLinked && newest.count == 1 && PlainText.shown(first) == first && !first.contains("'")
             let word = isExact ? "'\(first.hasPrefix("/") ? "" : "./")\(first)'" : "FILE"
-            let choice = isExact ? "" : " FILE is the snapshot that the machine uses."
+            let choice = isExact ? "" : " FILE is the file that the settings of the machine name, complete and not compressed."
             throw VolumeError(
                 .other,
                 """
