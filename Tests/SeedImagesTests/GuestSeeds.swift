@@ -22,9 +22,11 @@ func writeGuestSeeds() async throws {
         try .sample(1, ["10.2.0.7/32 10.2.9.1", "fd00:2::7/64 fd00:9::1"], mtu: 9_000), try .sample(2), try .sample(3, usesDHCP: true),
     ]
     seed.interfaces[0].nameServers = [try #require(IPAddress("10.1.0.53"))]
+    seed.interfaces[0].searchDomains = ["example.org"]
     try await write(seed, "first")
 
-    (seed.hostName, seed.user) = ("shop", "bob")
+    seed.hostName = "shop.example.org"
+    seed.user = "bob"
     seed.interfaces[0] = try .sample(0, ["10.1.0.8/24 10.1.0.1"], mtu: 1_300)
     try await write(seed, "settings")
 

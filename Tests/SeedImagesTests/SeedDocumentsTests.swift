@@ -7,7 +7,7 @@ import Testing
 struct SeedDocumentsTests {
     private let seed = Seed(machine: UniqueIdentifier(high: 1, low: 2), hostName: "web", user: "alice")
 
-    @Test("only the machine and the user data decide the instance-id, and its formula never changes")
+    @Test("only the machine and the user data decide the instance's folder, and its formula never changes")
     func instance() {
         var changed = Seed(machine: seed.machine, hostName: "shop", user: "bob")
         changed.keys = ["ssh-ed25519 AAAA"]
@@ -15,7 +15,45 @@ struct SeedDocumentsTests {
 
         #expect(SeedDocuments(changed).instance == SeedDocuments(seed).instance)
         changed.userData = Array("a".utf8)
-        #expect(SeedDocuments(changed).instance == "00000000-0000-0001-0000-000000000002-af63dc4c8601ec8c")
+        #expect(
+            SeedDocuments(changed).instance == "00000000-0000-0001-0000-000000000002-af63dc4c8601ec8c" + String(repeating: "_", count: 32))
+    }
+
+    private func text(_ name: String, of seed: Seed) -> String {
+        String(decoding: SeedDocuments(seed).files.first { $0.name == name }?.bytes ?? [], as: UTF8.self)
+    }
+
+    @Test("an own network-config is written unchanged, and gives only cloud-init a new ID", arguments: [false, true])
+    func ownNetwork(isForWindows: Bool) {
+        var former = seed
+        former.isForWindows = isForWindows
+        var changed = former
+        changed.networkConfig = Array("version: 2".utf8)
+
+        #expect(text("network-config", of: changed) == "version: 2")
+        #expect((text("meta-data", of: changed) == text("meta-data", of: former)) == isForWindows)
+        #expect(text("meta-data", of: changed).replacing("/", with: "_").contains(SeedDocuments(former).instance))
+    }
+
+    @Test("the first gateway for IPv6 is no route, and a second one is left out")
+    func gateway6() throws {
+        let config = NetworkConfig(interfaces: [try .sample(0, ["fd00:1::7/64 fe80::1"]), try .sample(1, ["fd00:2::7/64 fd00:2::1"])])
+
+        let written = config.version2.text
+
+        #expect(written.contains(#""gateway6": "fe80::1""#))
+        #expect(!written.contains("routes") && !written.contains("fd00:2::1"))
+    }
+
+    @Test(
+        "Ignition, Talos and cloudbase-init get version 1 of the network-config, and no boot hook",
+        arguments: [#"{"ignition": {}}"#, "machine: {}\r\nversion: v1alpha1 # x\r\n", "#ps1_sysnative\n", "rem cmd\n"])
+    func otherPrograms(userData: String) {
+        var seed = seed
+        seed.userData = Array(userData.utf8)
+
+        #expect(text("network-config", of: seed) == #"{"config": [], "version": 1}"#)
+        #expect(text("vendor-data", of: seed) == "#cloud-config\n{}")
     }
 
     @Test("a text cannot leave its quotes")
@@ -41,7 +79,7 @@ struct SeedDocumentsTests {
         var seed = seed
         seed.interfaces = try kinds.map { try .sample(1, $0 == "f" ? ["10.0.0.7/24"] : [], usesDHCP: $0 == "d") }
 
-        let entries = String(decoding: SeedDocuments(seed).files[1].bytes, as: UTF8.self).split(separator: "\"nic").dropFirst()
+        let entries = String(decoding: SeedDocuments(seed).files[1].bytes, as: UTF8.self).split(separator: "\"eth").dropFirst(2)
 
         #expect(String(entries.map { $0.contains("optional") ? "-" : "+" }) == expected)
     }

@@ -25,7 +25,9 @@ import WireFormat
         settings.user = "b"
         settings.keys = ["c"]
         settings.nameServers = [address]
+        settings.searchDomains = ["example.org"]
         settings.userData = [0, 255]
+        settings.networkConfig = [1, 254]
         (definition.cloudInit, definition.firewall) = (settings, [rule])
         port = PortObservation(address: 2, isFiltered: true, seen: [address], dropped: Forgery.allCases)
     }
@@ -40,11 +42,14 @@ import WireFormat
         change.ranges = [range]
         change.gateways = []
         change.nameServers = [address]
+        change.searchDomains = ["example.org"]
         (change.groups.removed, change.firewall) = ([.numbered(GroupID(3))], ListChange(clears: true, added: [rule], removed: [rule]))
         interface.addresses = []
         interface.sharedAddresses.added = [address]
         interface.isTrusted = false
         (settings.keys, settings.userData) = ([], [])
+        settings.searchDomains = []
+        settings.networkConfig = []
         definition.requirements.interfaces[0].vlan = 20
         definition.requirements.interfaces[0].isRestored = true
         let requests: [GuestRequest] = [
@@ -79,6 +84,7 @@ import WireFormat
         network.changedAt = LogIndex(9)
         network.ranges[0].gateway = address
         network.nameServers = [address]
+        network.searchDomains = ["example.org"]
         network.firewall = [rule]
         (parts.networks, parts.releasedAddresses) = (NetworkTable([network], nextNumber: 7), [HeldAddress(address, in: "gone")])
         var machine = VirtualMachine(id: VirtualMachineID(parts.nextMachine), definition, preferredServers: [])

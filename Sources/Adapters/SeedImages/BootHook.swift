@@ -17,6 +17,12 @@ enum BootHook {
         for folder in $cloud/instances/$machine-*; do
           [ "$folder" = $cloud/instances/$instance ] || rm -rf "$folder"
         done
+        # sudo waits for the name servers if /etc/hosts lacks the host name.
+        host=\(quoted(seed.hostName))
+        if [ "$(cat $state-host 2>/dev/null)" != "$host" ]; then
+          sed -i -e '/^127.0.1.1 .* # ovm$/d' -e '$a\\' /etc/hosts
+          echo "127.0.1.1 $host ${host%%.*} # ovm" >>/etc/hosts && echo "$host" >$state-host
+        fi
         [ "$old_machine $old_keys $old_user" != "$machine $keys $user" ] || exit 0
 
         [ "$old_machine" = $machine ] || rm -f /etc/ssh/ssh_host_*key*

@@ -92,6 +92,7 @@ extension WireNetworkChange {
         if let values = change.ranges { ranges = WireTextList(values) }
         if let values = change.gateways { gateways = WireTextList(values) }
         if let values = change.nameServers { nameServers = WireTextList(values) }
+        if let values = change.searchDomains { searchDomains = WireTextList(values) }
     }
 
     fileprivate func model() throws(WireError) -> NetworkChange {
@@ -102,6 +103,7 @@ extension WireNetworkChange {
         if hasRanges { change.ranges = try ranges.texts.converted(WireField.range) }
         if hasGateways { change.gateways = try gateways.texts.converted(WireField.ipAddress) }
         if hasNameServers { change.nameServers = try nameServers.texts.converted(WireField.ipAddress) }
+        if hasSearchDomains { change.searchDomains = searchDomains.texts }
         return change
     }
 }
@@ -148,6 +150,8 @@ extension WireCloudInit {
         hostName = settings.hostName
         user = settings.user
         userData = Data(settings.userData)
+        networkConfig = Data(settings.networkConfig)
+        searchDomains = WireTextList(settings.searchDomains)
         (keys, nameServers) = (WireTextList(settings.keys), WireTextList(settings.nameServers))
     }
 
@@ -157,7 +161,9 @@ extension WireCloudInit {
         if let value = change.user { user = value }
         if let values = change.keys { keys = WireTextList(values) }
         if let values = change.nameServers { nameServers = WireTextList(values) }
+        if let values = change.searchDomains { searchDomains = WireTextList(values) }
         if let bytes = change.userData { userData = Data(bytes) }
+        if let bytes = change.networkConfig { networkConfig = Data(bytes) }
     }
 
     func model() throws(WireError) -> CloudInitChange {
@@ -166,7 +172,9 @@ extension WireCloudInit {
         if hasUser { change.user = user }
         if hasKeys { change.keys = keys.texts }
         if hasNameServers { change.nameServers = try nameServers.texts.converted(WireField.ipAddress) }
+        if hasSearchDomains { change.searchDomains = searchDomains.texts }
         if hasUserData { change.userData = Array(userData) }
+        if hasNetworkConfig { change.networkConfig = Array(networkConfig) }
         return change
     }
 }
@@ -215,6 +223,7 @@ extension WireNetwork {
         (groups, isForEveryone) = (network.groups.map(\.number), network.isForEveryone)
         (ranges, gateways) = (network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description })
         (nameServers, firewall) = (network.nameServers.map(\.description), network.firewall.map(\.description))
+        searchDomains = network.searchDomains
     }
 
     fileprivate func model() throws(WireError) -> Network {
@@ -228,6 +237,7 @@ extension WireNetwork {
             return range
         }
         network.nameServers = try nameServers.converted(WireField.ipAddress)
+        network.searchDomains = searchDomains
         network.firewall = try firewall.converted(WireField.firewallRule)
         return network
     }

@@ -32,7 +32,7 @@ package struct InterfaceChange: Hashable, Sendable {
 
 /// The settings that a guest reads with cloud-init. Its addresses are those of its interfaces.
 package struct CloudInit: Hashable, Sendable {
-    /// 1 to 63 letters, digits and hyphens.
+    /// A short name such as `web`, or a full one such as `web.example.org`.
     package var hostName: String
     /// The account in the guest that gets the keys.
     package var user = CloudInit.defaultUser
@@ -40,8 +40,12 @@ package struct CloudInit: Hashable, Sendable {
     package var keys: [String] = []
     /// They replace the name servers of the networks.
     package var nameServers: [IPAddress] = []
+    /// They replace the search domains of the networks.
+    package var searchDomains: [String] = []
     /// A secret of at most 64 KiB. No answer and no event has it.
     package var userData: [UInt8] = []
+    /// It replaces the network-config that the pool would write. A secret like the user data, of at most 16 KiB.
+    package var networkConfig: [UInt8] = []
 
     /// The name of the seed image among the disks of the guest. The vm.cfg does not have it.
     package static let device = "xvdz"
@@ -61,25 +65,30 @@ package struct CloudInit: Hashable, Sendable {
     /// Whether anybody could log in with these settings alone.
     package var hasLogin: Bool { !keys.isEmpty || !userData.isEmpty }
 
+    var textBytes: Int { keys.reduce(userData.count + networkConfig.count) { $0 + $1.utf8.count } }
+
     package func changed(by change: CloudInitChange) -> CloudInit {
         var changed = self
         changed.hostName = change.hostName ?? hostName
         changed.user = change.user ?? user
         changed.keys = change.keys ?? keys
+        changed.searchDomains = change.searchDomains ?? searchDomains
+        changed.networkConfig = change.networkConfig ?? networkConfig
         (changed.nameServers, changed.userData) = (change.nameServers ?? nameServers, change.userData ?? userData)
         return changed
     }
 
     /// The first invalid value. Nil if there is none.
     package var fault: Message? {
-        guard NameRule.accepts(hostName, longest: 63), !hostName.contains(where: { $0 == "." || $0 == "_" }), hostName.last != "-" else {
-            return .hostNameInvalid
-        }
+        guard hostName.utf8.count <= DomainName.hostBytes, DomainName.isValid(hostName) else { return .hostNameInvalid }
         guard NameRule.accepts(user, longest: 32), user.first?.isNumber == false, !user.contains(where: \.isUppercase)
         else { return .guestUserInvalid }
         guard !Self.systemNames.contains(user[...]) else { return .guestUserIsOfSystem(user: user) }
         guard userData.count <= NetworkLimits.userDataBytes else { return .userDataTooLong(limit: NetworkLimits.userDataBytes) }
-        return Self.fault(ofKeys: keys) ?? Self.fault(ofNameServers: nameServers)
+        guard networkConfig.count <= NetworkLimits.networkConfigBytes else {
+            return .networkConfigTooLong(limit: NetworkLimits.networkConfigBytes)
+        }
+        return Self.fault(ofKeys: keys) ?? Self.fault(ofNameServers: nameServers) ?? DomainName.fault(ofSearchDomains: searchDomains)
     }
 
     /// The accounts and groups of Debian's base-passwd, and the usual ones of other systems. cloud-init cannot make such a user.
@@ -141,7 +150,9 @@ package struct CloudInitChange: Hashable, Sendable {
     package var user: String?
     package var keys: [String]?
     package var nameServers: [IPAddress]?
+    package var searchDomains: [String]?
     package var userData: [UInt8]?
+    package var networkConfig: [UInt8]?
 
     package init() {}
 }
@@ -159,7 +170,7 @@ extension VirtualMachine {
     /// The size of its texts, which all count in `PoolLimits.allConfigurationBytes`.
     package var textBytes: Int {
         let saved = nextStart?.configuration.utf8.count ?? 0
-        return configuration.utf8.count + saved + (cloudInit.map { $0.keys.reduce($0.userData.count) { $0 + $1.utf8.count } } ?? 0)
+        return configuration.utf8.count + saved + (cloudInit?.textBytes ?? 0)
     }
 
     /// The report of the machine's server about an interface. A server reports only what differs from the usual.

@@ -19,6 +19,7 @@ package enum NetworkLimits {
     /// The number of released addresses that the pool remembers, to give them out last.
     package static let releasedAddresses = 4_096
     package static let userDataBytes = 64 * 1_024
+    package static let networkConfigBytes = 16 * 1_024
     /// The names of the devices that agents make begin with this.
     package static let devicePrefix = "ovm"
 }
@@ -121,6 +122,7 @@ package struct Network: Hashable, Sendable {
     /// At most one for each IP version, IPv4 first.
     package var ranges: [AddressRange] = []
     package var nameServers: [IPAddress] = []
+    package var searchDomains: [String] = []
     package var firewall: [FirewallRule] = []
     package var changedAt = LogIndex.zero
 
@@ -166,6 +168,7 @@ package struct NetworkChange: Hashable, Sendable {
     /// At most one for each range. An empty list removes the gateways.
     package var gateways: [IPAddress]?
     package var nameServers: [IPAddress]?
+    package var searchDomains: [String]?
     package var firewall = ListChange<FirewallRule>()
 
     package init() {}

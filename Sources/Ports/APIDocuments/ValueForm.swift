@@ -23,7 +23,7 @@ package enum ValueForm: Hashable, Sendable {
     case configurationVersion, repositoryName, volumeName, newVolumeName, templateName, folder, storedPath, thinPool, url
     case backupName, backupIdentifier, timeOfDay, factorSecret, factorCode
     case hostName, publicKey, ipAddress, networkAddress, anyAddress, networkName, newNetworkName, addressRange, firewallRule, guestUser
-    case userData, networkKind, searchText
+    case userData, networkConfig, searchDomain, networkKind, searchText
 
     // The words of enumerations.
     case serverStatus, role, domainType, repositoryKind, repositoryStatus, volumeKind, newVolumeKind, volumeStatus, adoptedKind

@@ -22,6 +22,7 @@ package struct Seed: Hashable, Sendable {
         /// Whether the guest asks for an IPv4 address by DHCP.
         package var usesDHCP = false
         package var nameServers: [IPAddress] = []
+        package var searchDomains: [String] = []
         /// Nil leaves it to the guest.
         package var mtu: Int?
 
@@ -30,14 +31,18 @@ package struct Seed: Hashable, Sendable {
 
     /// The UUID of the machine. A clone has another one.
     package var machine: UniqueIdentifier
-    /// 1 to 63 letters, digits and hyphens.
+    /// A short or a full name. See `DomainName`.
     package var hostName: String
     /// The account in the guest that gets the keys, and that may use sudo.
     package var user: String
     /// Public SSH keys, as in `authorized_keys`.
     package var keys: [String] = []
-    /// The operator's own user data, in any format of cloud-init. It is a secret. At most 64 KiB.
+    /// The operator's own user data, in any `UserDataFormat`. It is a secret. At most 64 KiB.
     package var userData: [UInt8] = []
+    /// The operator's own network-config, which replaces `interfaces`. It is a secret. At most 16 KiB.
+    package var networkConfig: [UInt8] = []
+    /// Windows reads the image with cloudbase-init, whatever the format of the user data is.
+    package var isForWindows = false
     /// In the order of the vm.cfg.
     package var interfaces: [Interface] = []
 

@@ -184,6 +184,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
                 network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description }
             )
             (settings.nameServers, settings.firewall) = (network.nameServers.map(\.description), ChangeFirewallRequest())
+            settings.searchDomains = network.searchDomains
             settings.firewall?.add = network.firewall.map(\.description)
             (saved.vlan, saved.settings) = (network.vlan, settings)
             return saved

@@ -98,6 +98,8 @@ package enum NetworkValues {
         }
         if wanted.gateways != nil { change.gateways = try addresses(wanted.gateways, "gateway", most: 2) }
         if wanted.nameServers != nil { change.nameServers = try addresses(wanted.nameServers, "name server", most: PoolLimits.nameServers) }
+        change.searchDomains = wanted.searchDomains
+        if let fault = DomainName.fault(ofSearchDomains: wanted.searchDomains ?? []) { throw APIRefusal(PoolRefusal(.invalidValue, fault)) }
         change.firewall = try Self.change(wanted.firewall ?? ChangeFirewallRequest())
         return change
     }
@@ -107,19 +109,20 @@ package enum NetworkValues {
         (change.hostName, change.user) = (wanted.hostName, wanted.user)
         if wanted.keys != nil { change.keys = try keys(wanted.keys) }
         if wanted.nameServers != nil { change.nameServers = try addresses(wanted.nameServers, "name server", most: PoolLimits.nameServers) }
+        change.searchDomains = wanted.searchDomains
         change.userData = wanted.userData.map { Array($0.utf8) }
+        change.networkConfig = wanted.networkConfig.map { Array($0.utf8) }
         if let fault = CloudInit(hostName: "guest").changed(by: change).fault { throw APIRefusal(PoolRefusal(.invalidValue, fault)) }
-        let beginning = (wanted.userData ?? "").drop(while: \.isWhitespace).prefix(32).lowercased()
-        guard wanted.userData?.isEmpty != false || formats.contains(where: beginning.hasPrefix) else {
+        guard UserDataFormat(change.userData ?? []) != nil else {
             throw APIRefusal(
-                .badRequest, cause: "cloud-init would ignore the user data, because its first line names no format.",
-                remedy: "Begin it with the line #cloud-config, or with #!/bin/sh for a script.")
+                .badRequest, cause: "The user data has no format of cloud-init, cloudbase-init, Ignition or Talos.",
+                remedy: "Begin it with the line #cloud-config, #!/bin/sh or #ps1. For Ignition, convert a Butane file to JSON first.")
+        }
+        if let text = wanted.networkConfig, !text.isEmpty, !text.contains("version"), !text.contains("disabled") {
+            throw APIRefusal(
+                .badRequest, cause: "The guest would ignore the network-config, because it has no version.",
+                remedy: "Add the line `version: 1` or `version: 2`. To leave the network to the guest, write `config: disabled`.")
         }
         return change
     }
-
-    /// The beginnings by which cloud-init knows the format of user data.
-    private static let formats = [
-        "#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja", "content-type:", "mime-version:",
-    ]
 }

@@ -38,6 +38,9 @@ package struct NewGuest: Sendable {
         cloudInit = change.map(CloudInit(for: name).changed)
         isRestored = !isCopy && state.formatVersion >= NetworkLimits.format
         if saved?.lacksUserData == true { notes.append("The machine's user data is left out, because a repository keeps no secrets.") }
+        if saved?.lacksNetworkConfig == true {
+            notes.append("The machine's own network-config is left out, because a repository keeps no secrets.")
+        }
     }
 
     /// Puts the settings of a template, or of the original of a clone, below those of the request.
@@ -65,6 +68,9 @@ package struct NewGuest: Sendable {
             cloudInit = base.changed(by: change ?? CloudInitChange())
         }
         guard let original else { return }
+        if original.cloudInit?.networkConfig.isEmpty == false, cloudInit?.networkConfig.isEmpty == true {
+            notes.append("The clone does not get the network-config of the original, because its addresses differ.")
+        }
         if cloudInit == nil, !original.requirements.interfaces.isEmpty {
             notes.append(
                 "The clone has no cloud-init settings. Its guest keeps the host name and any fixed address of \"\(original.name)\".")

@@ -31,6 +31,7 @@ struct GuestPlan {
         guard let settings = machine.cloudInit else { return nil }
         var seed = Seed(machine: machine.uuid, hostName: settings.hostName, user: settings.user)
         (seed.keys, seed.userData) = (settings.keys, settings.userData)
+        seed.networkConfig = settings.networkConfig
         seed.interfaces = machine.requirements.interfaces.compactMap { interface in
             guard let address = interface.address else { return nil }
             let network = state.networks[interface.bridge]
@@ -39,6 +40,7 @@ struct GuestPlan {
             // A network with only an IPv6 range has no IPv4.
             planned.usesDHCP = interface.settings.address(of: .v4) == nil && (planned.addresses.isEmpty || network?.ranges.isEmpty != false)
             planned.nameServers = settings.nameServers.isEmpty ? network?.nameServers ?? [] : settings.nameServers
+            planned.searchDomains = settings.searchDomains.isEmpty ? network?.searchDomains ?? [] : settings.searchDomains
             planned.mtu = network?.mtu
             return planned
         }

@@ -111,7 +111,8 @@ package final class NetworkedHypervisor: HypervisorPort {
             specification.requirements.interfaces[index].bridge = interface.bridge ?? ""
         }
         var edits = [ValueEdit("vif", .list(settings.interfaces.map { .text($0.canonicalText) }))]
-        if let seed = guest.seed, let seeds {
+        if var seed = guest.seed, let seeds {
+            seed.isForWindows = settings.system == .windows
             guard !settings.disks.contains(where: { $0.virtualDevice == CloudInit.device }) else {
                 throw NetworkError(
                     "The machine has a disk \(CloudInit.device), but cloud-init needs that name. Give the disk another name.")

@@ -62,6 +62,8 @@ extension MachineDocument {
             cloudInit = CloudInitDocument(
                 hostName: settings.hostName, user: settings.user, keys: settings.keys, nameServers: settings.nameServers.map(\.description),
                 userDataBytes: settings.userData.count)
+            cloudInit?.searchDomains = settings.searchDomains
+            cloudInit?.networkConfigBytes = settings.networkConfig.count
         }
         if machine.cloudInit != nil, devices.contains(CloudInit.device) {
             found.append(

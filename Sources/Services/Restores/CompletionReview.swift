@@ -20,6 +20,7 @@ package struct CompletionReview {
         let formerText = try MachineReading.parse(saved.configuration).settings.canonicalText()
         var formerGuest = saved.spec.guest
         formerGuest?.cloudInit?.userData = present.spec.guest?.cloudInit?.userData
+        formerGuest?.cloudInit?.networkConfig = present.spec.guest?.cloudInit?.networkConfig
         var differences: [String] = []
         if text != formerText { differences.append("its vm.cfg") }
         if present.spec.guest != formerGuest { differences.append("its cloud-init settings, addresses or firewall") }

@@ -236,11 +236,19 @@ package struct MachineRestore {
     /// Gives an adopted machine its user data, and the disks that were on lost storage. All else is newer than the backup, and stays.
     package mutating func complete(_ machine: VirtualMachine) throws(APIRefusal) -> [PoolCommand] {
         var commands: [PoolCommand] = []
-        if Self.mayLackUserData(machine), let text = saved.spec.guest?.cloudInit?.userData, !text.isEmpty {
+        if Self.mayLackUserData(machine), let secrets = saved.spec.guest?.cloudInit {
             var wanted = CloudInitRequest()
-            wanted.userData = text
-            commands.append(.machine(.numbered(machine.id), .guest(.changeCloudInit(try NetworkValues.change(wanted)))))
-            notes.append("The machine gets its user data from the backup.")
+            if secrets.userData?.isEmpty == false {
+                wanted.userData = secrets.userData
+                notes.append("The machine gets its user data from the backup.")
+            }
+            if secrets.networkConfig?.isEmpty == false, machine.cloudInit?.networkConfig.isEmpty == true {
+                wanted.networkConfig = secrets.networkConfig
+                notes.append("The machine gets its network-config from the backup.")
+            }
+            if wanted != CloudInitRequest() {
+                commands.append(.machine(.numbered(machine.id), .guest(.changeCloudInit(try NetworkValues.change(wanted)))))
+            }
         }
         let present = try ConfigurationEdit.presentSettings(of: machine)
         var settings = present

@@ -10,7 +10,7 @@ import { usualGroup } from "./owner-fields.js";
 /**
  * `keys` is absent until somebody changes the field. The pool then takes the keys of the account.
  * @typedef {{ [Name in "group" | "network" | "address" | "gateway" | "keys" | "user" | "hostName" | "names" | "userData"]?: string }
- *   & { hasCloudInit?: boolean }} Guest
+ *   & { domains?: string, networkConfig?: string, hasCloudInit?: boolean }} Guest
  */
 
 /** The choice of no network. No name of a network begins with a hyphen. */
@@ -26,14 +26,16 @@ export function interfacesWish({ network, address, gateway }) {
 }
 
 /** @param {Guest} guest @returns {API.CloudInitSettings | undefined} */
-export function cloudInitWish({ hasCloudInit, keys, user, hostName, names, userData }) {
+export function cloudInitWish({ hasCloudInit, keys, user, hostName, names, domains, userData, networkConfig }) {
   if (!hasCloudInit) return undefined;
   return {
     keys: keys === undefined ? undefined : linesOf(keys),
     user: user?.trim() || undefined,
     hostName: hostName?.trim() || undefined,
     nameServers: listOf(names).length ? listOf(names) : undefined,
+    searchDomains: listOf(domains).length ? listOf(domains) : undefined,
     userData: userData?.trim() ? userData : undefined,
+    networkConfig: networkConfig?.trim() ? networkConfig : undefined,
   };
 }
 
@@ -78,7 +80,7 @@ function Settings({ guest, change }) {
   const { value: own } = useAccountKeys();
   const keys = guest.keys ?? own?.join("\n");
   const bind = binder({ guest: { ...guest, keys }, change });
-  const [wasFilled] = useState(Boolean(guest.user || guest.hostName || guest.names || guest.userData));
+  const [wasFilled] = useState([guest.user, guest.hostName, guest.names, guest.domains, guest.userData, guest.networkConfig].some(Boolean));
   const hasNoLogin = keys !== undefined && !keys.trim() && !guest.userData?.trim();
   return html`
     <${Field} label="SSH keys" rows="3" placeholder="ssh-ed25519 …" help="Public keys, one in each line." ...${bind("keys")} />
@@ -95,6 +97,7 @@ function Settings({ guest, change }) {
           <${Field} label="DNS servers" help="Empty: those of the network." ...${bind("names")} />
         </div>
         <${Field} label="Host name" help="Empty: the name of the machine." ...${bind("hostName")} />
+        <${Field} label="Search domains" help="Empty: those of the network." ...${bind("domains")} />
         <${Field}
           label="User data"
           rows="5"
@@ -102,6 +105,14 @@ function Settings({ guest, change }) {
           placeholder="#cloud-config"
           help="It is a secret: no page shows it again."
           ...${bind("userData")}
+        />
+        <${Field}
+          label="Own network-config"
+          rows="3"
+          class="code"
+          placeholder="version: 2"
+          help="It is a secret too. Empty: the pool writes one."
+          ...${bind("networkConfig")}
         />
       </div>
     </details>

@@ -1,4 +1,4 @@
-// The cloud-init settings of a machine. No answer has the user data, so the form can only replace or remove it.
+// The cloud-init settings of a machine. No answer has the user data or the network-config: the form only replaces or removes them.
 import { html, useState } from "../base/preact.js";
 import { change } from "../base/actions.js";
 import { linesOf, listOf } from "../base/addresses.js";
@@ -9,12 +9,39 @@ import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { describeKey, useAccountKeys } from "../components/network-parts.js";
 
+/** @param {{ label: string, name: string, placeholder: string, bytes?: number }} props */
+function SecretField({ label, name, placeholder, bytes }) {
+  const [isRemoving, setIsRemoving] = useState(false);
+  const noun = label.toLowerCase();
+  return html`
+    <${Field}
+      label=${bytes ? `New ${noun}` : label}
+      name=${name}
+      rows="4"
+      class="code"
+      placeholder=${placeholder}
+      disabled=${isRemoving}
+      help=${`It is a secret: no page shows it again.${bytes ? ` Empty: the present ${noun} stays.` : ""}`}
+    />
+    ${Boolean(bytes) && html`
+      <${Check}
+        label=${`Remove the ${noun}`}
+        name=${`remove-${name}`}
+        checked=${isRemoving}
+        onChange=${(event) => setIsRemoving(event.target.checked)}
+      />
+    `}
+  `;
+}
+
+/** @param {Form} form @param {string} name */
+const secretOf = (form, name) => (form.has(`remove-${name}`) ? "" : form.get(name).trim() ? form.get(name) : undefined);
+
 /** @param {{ machine: API.Machine, settings?: API.CloudInit, onClose: () => void }} props */
 function SettingsDialog({ machine, settings: present, onClose }) {
   const [settings] = useState(present);
   const { value: own } = useAccountKeys();
   const [keys, setKeys] = useState(settings?.keys.join("\n"));
-  const [isRemoving, setIsRemoving] = useState(false);
   const submit = (/** @type {Form} */ form) => {
     /** @type {API.CloudInitSettings} */
     const body = {
@@ -22,11 +49,12 @@ function SettingsDialog({ machine, settings: present, onClose }) {
       user: ifChanged(form.get("user").trim() || undefined, settings?.user),
       keys: keys === undefined ? undefined : ifChanged(linesOf(keys), settings?.keys),
       nameServers: ifChanged(listOf(form.get("names")), settings?.nameServers),
-      userData: isRemoving ? "" : form.get("data").trim() ? form.get("data") : undefined,
+      searchDomains: ifChanged(listOf(form.get("domains")), settings?.searchDomains),
+      userData: secretOf(form, "data"),
+      networkConfig: secretOf(form, "network"),
     };
     return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/cloud-init`, { body }));
   };
-  const hasData = Boolean(settings?.userDataBytes);
   return html`
     <${FormDialog} title=${`cloud-init settings of ${machine.name}`} action="Save" onClose=${onClose} onSubmit=${submit}>
       <p>The guest reads the settings at its next boot.</p>
@@ -43,18 +71,9 @@ function SettingsDialog({ machine, settings: present, onClose }) {
         help="Public keys, one in each line."
       />
       <${Field} label="DNS servers" name="names" value=${settings?.nameServers.join(", ")} help="Empty: those of the networks." />
-      <${Field}
-        label=${hasData ? "New user data" : "User data"}
-        name="data"
-        rows="5"
-        class="code"
-        placeholder="#cloud-config"
-        disabled=${isRemoving}
-        help=${`It is a secret: no page shows it again.${hasData ? " Empty: the present user data stays." : ""}`}
-      />
-      ${hasData && html`
-        <${Check} label="Remove the user data" checked=${isRemoving} onChange=${(event) => setIsRemoving(event.target.checked)} />
-      `}
+      <${Field} label="Search domains" name="domains" value=${settings?.searchDomains.join(", ")} help="Empty: those of the networks." />
+      <${SecretField} label="User data" name="data" placeholder="#cloud-config" bytes=${settings?.userDataBytes} />
+      <${SecretField} label="Own network-config" name="network" placeholder="version: 2" bytes=${settings?.networkConfigBytes} />
     <//>
   `;
 }
@@ -90,7 +109,9 @@ export function CloudInit({ machine, detail: { cloudInit: settings }, canAct }) 
             ["User", settings.user],
             ["SSH keys", keys?.length ? keys : "None"],
             ["DNS servers", settings.nameServers.join(", ")],
+            ["Search domains", settings.searchDomains.join(", ")],
             ["User data", settings.userDataBytes ? `${count(settings.userDataBytes, "byte")}, secret` : "None"],
+            ["Own network-config", settings.networkConfigBytes ? `${count(settings.networkConfigBytes, "byte")}, secret` : ""],
           ]}
         />
       ` : html`

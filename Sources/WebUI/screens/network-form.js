@@ -20,6 +20,7 @@ const listsOf = (network) => ({
   ranges: network?.ranges.map(({ range }) => range) ?? [],
   gateways: network?.ranges.flatMap(({ gateway }) => gateway ?? []) ?? [],
   nameServers: network?.nameServers ?? [],
+  searchDomains: network?.searchDomains ?? [],
   firewall: network?.firewall ?? [],
 });
 
@@ -41,6 +42,7 @@ function changesOf(form, network) {
     // A range in another subnet would lose the gateway that the form still shows.
     gateways: changed("ranges") ? typed("gateways") : changed("gateways"),
     nameServers: changed("nameServers"),
+    searchDomains: changed("searchDomains"),
     mtu: mtu === network?.mtu ? undefined : mtu,
     firewall: { add: without(typed("firewall"), former.firewall), remove: without(former.firewall, typed("firewall")) },
   };
@@ -96,6 +98,7 @@ export function NetworkDialog({ network: shown, bridges = [], onDone, onClose })
         <${Field} label="Gateways" ...${list("gateways")} help="One for each range." />
         <${Field} label="DNS servers" ...${list("nameServers")} />
       </div>
+      <${Field} label="Search domains" ...${list("searchDomains")} placeholder="example.org" />
       <${Field}
         label="Open ports"
         ...${list("firewall")}

@@ -192,6 +192,7 @@ export function NetworkScreen({ name }) {
           ["Addresses", ranges.length ? ranges : "No range"],
           ["Gateways", network.ranges.flatMap(({ gateway }) => gateway ?? []).join(", ")],
           ["DNS servers", network.nameServers.join(", ")],
+          ["Search domains", network.searchDomains.join(", ")],
           ["MTU", network.mtu],
           ["Open ports", network.firewall.length ? network.firewall.map((rule) => html`<div>${describeRule(rule)}</div>`) : "All"],
         ]}

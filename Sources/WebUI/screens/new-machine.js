@@ -209,7 +209,7 @@ function sourceOf(view, ways, draft) {
 
 /** @param {{ view: PoolView, ways: Way[] }} props */
 function Form({ view, ways }) {
-  const [draft, keep, forget] = useDraft("machine", /** @type {Values} */ ({}), ["userData"]);
+  const [draft, keep, forget] = useDraft("machine", /** @type {Values} */ ({}), ["userData", "networkConfig"]);
   /** @type {State<Sending>} */
   const [state, setState] = useState({});
   const { way, source, choices } = sourceOf(view, ways, draft);

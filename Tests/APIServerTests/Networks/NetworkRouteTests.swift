@@ -71,6 +71,7 @@ import Testing
             #""networks": ["shop"], "interfaces": [{"addresses": ["10.0.2.60/24"]}]"#,
             #""networks": ["shop"], "interfaces": [{"addresses": ["10.0.20.60/2"]}]"#, #""cloudInit": {"userData": "packages: []"}"#,
             #""cloudInit": {"nameServers": ["dns"]}"#, #""cloudInit": {}, "noCloudInit": true"#, #""networks": ["shop,script=x"]"#,
+            #""cloudInit": {"searchDomains": ["a b"]}"#, #""cloudInit": {"networkConfig": "ethernets: {}"}"#,
         ])
     func refusesEarly(values: String) async throws {
         let before = await scene.gateway.state
@@ -112,7 +113,8 @@ import Testing
         let first = await scene.gateway.state.appliedIndex
         let made = try await scene.send(
             "POST", "/v1/vms", ##"{"name": "a", "template": "base", "cloudInit": {"userData": "#!x hunter2"}}"##)
-        let changed = try await scene.send("PATCH", "/v1/vms/a/cloud-init", ##"{"userData": "#!x hunter23"}"##)
+        let changed = try await scene.send(
+            "PATCH", "/v1/vms/a/cloud-init", ##"{"userData": "#!x hunter23", "networkConfig": "version: 2 # hunter2"}"##)
         var answers = [made, changed]
 
         for path in ["/v1/vms/a", "/v1/vms", "/v1/events", "/v1/pool/state", "/v1/pool/diff?from=\(first)"] {
@@ -120,6 +122,7 @@ import Testing
         }
 
         #expect(try await machine("a").cloudInit?.userData == Array("#!x hunter23".utf8))
+        #expect(try await machine("a").cloudInit?.networkConfig == Array("version: 2 # hunter2".utf8))
         for answer in answers { #expect(answer.status < 300 && !answer.text.contains("hunter2"), "\(answer.text)") }
     }
 

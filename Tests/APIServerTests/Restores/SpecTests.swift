@@ -51,7 +51,7 @@ struct SpecTests {
             "tags": ["env=a\u{2028}b"], "firewall": ["tcp:22"],
             "interfaces": [{"addresses": ["10.0.9.5/24"], "gateways": ["10.0.9.1"], "sharedAddresses": ["10.0.9.6"], "trusted": true}],
             "cloudInit": {"hostName": "h", "user": "anna", "keys": ["\(NetworkRouteTests.key)"], "nameServers": ["10.0.9.2"],
-            "userData": "#!secret"}}
+            "searchDomains": ["example.org"], "networkConfig": "version: 2 #!secret", "userData": "#!secret"}}
             """
         try await old.end(try await old.createMachine(body).task)
         let id = try await machine("db", in: old).id
@@ -238,6 +238,7 @@ struct SpecTests {
         var db = try await machine("db", in: old)
         let saved = try stored(SavedMachine(db, state))
         db.cloudInit?.userData = []
+        db.cloudInit?.networkConfig = []
         var otherDisk = saved
         otherDisk.configuration = saved.configuration.replacing("db-disk1", with: "other")
         var otherKeys = saved
@@ -284,6 +285,7 @@ struct SpecTests {
         try await expectSettings(in: child, except: "\(own) preferredServers autostart protection")
         for copy in [clone, child] { #expect(copy.tags.isEmpty && !copy.isLocked && copy.requirements.heldAddresses.isEmpty) }
         #expect(clone.cloudInit?.hostName == "clone" && clone.cloudInit?.user == "anna")
+        #expect(clone.cloudInit?.searchDomains == ["example.org"] && clone.cloudInit?.networkConfig.isEmpty == true)
         #expect(child.cloudInit?.hasLogin == false)
     }
 
@@ -293,6 +295,7 @@ struct SpecTests {
         let tags = [try #require(TagSelector("env=prod"))]
         let network = """
             {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"mtu": 1400, "everyone": true, "addGroups": ["shop"],
+            "searchDomains": ["example.org"],
             "ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "nameServers": ["10.0.20.2"], "firewall": {"add": ["tcp:80"]}}}
             """
         _ = try await old.scene.send("POST", "/v1/networks", network)

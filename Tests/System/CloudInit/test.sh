@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# test.sh RELEASE COMMAND...: boots Debian's cloud-init four times in QEMU, with seed images of the module SeedImages. Needs root.
+# test.sh RELEASE COMMAND...: boots Debian's cloud-init five times in QEMU, with seed images of the module SeedImages. Needs root.
 #
 # The command runs the Swift test writeGuestSeeds, which has the settings of each boot.
 set -euo pipefail
@@ -60,7 +60,8 @@ boot() {
   grep -q 'Cloud-init .* finished at' <(tail --pid=$guest -n +1 -F console 2>/dev/null) && run true \
     || { tail -80 console; echo "The guest with the seed '$1' allows no login." >&2; exit 1; }
   echo "The guest with the seed '$1' was ready after $SECONDS s."
-  expect 'cloud-init logs no warning' '' "$(run 'sudo grep -E "\[(WARNING|ERROR|DEPRECATED)\]" /var/log/cloud-init.log')"
+  expect 'cloud-init logs no warning, except that gateway6 is deprecated' '' \
+    "$(run 'sudo grep -E "\[(WARNING|ERROR|DEPRECATED)\]" /var/log/cloud-init.log' | grep -v 'gateway6.* deprecated')"
   expect 'the boot does not wait for the network in vain' success "$(run systemctl show -P Result systemd-networkd-wait-online)"
   expect 'sudo needs no password, and finds the host name' root "$(run sudo -n whoami 2>&1)"
 }
@@ -80,9 +81,10 @@ boot first one alice@10.1.0.7 03:tap3 02:tap2 01:tap1 00:tap0
 expect 'the host name is set, and the comment of a key changes nothing' no "$(run hostname)"
 expect 'IPv6 and the second key work' alice "$(login two alice@fd00:1::7 whoami)"
 expect 'a gateway outside the subnet works' alice "$(login one alice@10.2.0.7 whoami)"
-expect 'the first gateway is preferred' '10.1.0.1 10.2.9.1 fe80::1 fd00:9::1' "$(gateways 4; gateways 6)"
+expect 'the first gateway is preferred' '10.1.0.1 10.2.9.1 fe80::1' "$(gateways 4; gateways 6)"
 expect 'each interface has its MTU' '1400 9000 1500' "$(mtu 00; mtu 01; mtu 02)"
 expect 'the name server is set' 'nameserver 10.1.0.53' "$(run grep ^nameserver /etc/resolv.conf)"
+expect 'the search domain is set' 'search example.org' "$(run grep ^search /etc/resolv.conf)"
 expect 'an unused interface sends nothing' 0 "$(awk '$1 == "tap2:" { print $3 }' /proc/net/dev)"
 expect 'the user data works beside the settings' 'carol boot config' "$(run 'id -un carol; cat /boots /runs')"
 original=$(host_key)
@@ -90,11 +92,18 @@ stop
 
 boot settings one bob@10.1.0.8 03:tap3 02:tap2 01:tap1 00:tap0
 expect 'the host name and the MTU have changed' 'shop 1300' "$(run hostname; mtu 00)"
+expect 'the guest knows its full name' shop.example.org "$(run hostname --fqdn)"
+expect 'a gateway for IPv6 outside the subnet is set' fd00:9::1 "$(gateways 6)"
 expect 'the former addresses are gone' '' "$(run ip -o address | grep -E '10\.1\.0\.7|fd00:1::7')"
 expect 'the former user has lost the keys' '1 1' "$(refused one alice@10.1.0.8; refused two alice@10.1.0.8)"
 expect 'the host key stays' "$original" "$(host_key)"
 expect 'the user data does not run again' 'boot boot config' "$(run cat /boots /runs)"
 run 'ssh-keygen -q -t ed25519 -N "" -C by-hand -f own && cat own.pub >>.ssh/authorized_keys'
+run 'sudo sed -i "s/mtu: 1300/mtu: 1350/" /etc/netplan/50-cloud-init.yaml; sudo sed -i s/^127.0.1.1/10.1.0.8/ /etc/hosts'
+stop
+
+boot settings one bob@10.1.0.8 03:tap3 02:tap2 01:tap1 00:tap0
+expect 'a reboot without a change keeps the edits of the guest' '1350 0' "$(mtu 00; run grep -c ^127.0.1.1 /etc/hosts)"
 stop
 
 boot data three bob@10.1.0.8 03:tap3 02:tap2 01:tap1 00:tap0

@@ -143,6 +143,8 @@ private struct NetworkReview {
         network.ranges = try ranges(of: former, change)
         network.nameServers = change.nameServers ?? former.nameServers
         if let fault = CloudInit.fault(ofNameServers: network.nameServers) { throw Refused(.invalidValue, fault) }
+        network.searchDomains = change.searchDomains ?? former.searchDomains
+        if let fault = DomainName.fault(ofSearchDomains: network.searchDomains) { throw Refused(.invalidValue, fault) }
         network.firewall = try change.firewall.applied(toRules: former.firewall)
         return network
     }

@@ -44,6 +44,8 @@ package struct MachineSpec: Codable, Hashable, Sendable {
         if protection == ProtectionWish.on.rawValue { copy.protection = ProtectionWish.auto.rawValue }
         copy.guest?.interfaces = []
         copy.guest?.cloudInit?.hostName = nil
+        // It has the addresses of the original.
+        copy.guest?.cloudInit?.networkConfig = nil
         return copy
     }
 
@@ -67,6 +69,8 @@ package struct MachineSpec: Codable, Hashable, Sendable {
         var copy = self
         if guest?.cloudInit?.userData?.isEmpty == false { copy.guest?.lacksUserData = true }
         copy.guest?.cloudInit?.userData = nil
+        if guest?.cloudInit?.networkConfig?.isEmpty == false { copy.guest?.lacksNetworkConfig = true }
+        copy.guest?.cloudInit?.networkConfig = nil
         var room = Self.describedTagBytes
         copy.tags = []
         for tag in tags.prefix(RestoreCommand.mostTags) where tag.utf8.count <= room {

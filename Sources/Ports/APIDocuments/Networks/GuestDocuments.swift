@@ -65,19 +65,26 @@ package struct CloudInitRequest: APIObject {
     package var user: String?
     package var keys: [String]?
     package var nameServers: [String]?
+    package var searchDomains: [String]?
     package var userData: String?
+    package var networkConfig: String?
 
     package static let schema = SchemaNotes(
         "CloudInitSettings",
         "Settings that a guest reads with cloud-init when it boots. An absent value stays as it is, or gets its default.",
         [
-            Field("hostName", .hostName, "The name that the guest gives itself (default: the name of the machine)."),
+            Field("hostName", .hostName, "The short or full name that the guest gives itself (default: the name of the machine)."),
             Field("user", .guestUser, "The account in the guest that gets the keys and sudo (default: `ovm`)."),
             Field(
                 "keys", .publicKey, count: 0...PoolLimits.firstBootKeys,
                 "Public SSH keys, of 16 KiB in all (default: the keys of the caller's account)."),
             Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "Name servers that replace those of the networks."),
+            Field(
+                "searchDomains", .searchDomain, count: 0...DomainName.searchDomains, "Search domains that replace those of the networks."),
             Field("userData", .userData, "User data of at most 64 KiB; an empty text removes it. It is a secret: no answer has it."),
+            Field(
+                "networkConfig", .networkConfig,
+                "A network-config of at most 16 KiB that replaces the pool's; an empty text removes it. It is a secret: no answer has it."),
         ])
 
     package init() {}
@@ -88,7 +95,9 @@ package struct CloudInitDocument: APIObject {
     package var user: String
     package var keys: [String]
     package var nameServers: [String]
+    package var searchDomains: [String] = []
     package var userDataBytes: Int
+    package var networkConfigBytes = 0
 
     package static let schema = SchemaNotes(
         "CloudInit",
@@ -98,7 +107,9 @@ package struct CloudInitDocument: APIObject {
             Field("user", .guestUser, "The account in the guest that gets the keys and sudo."),
             Field("keys", .publicKey, "Public SSH keys."),
             Field("nameServers", .ipAddress, "Name servers that replace those of the networks."),
+            Field("searchDomains", .searchDomain, "Search domains that replace those of the networks."),
             Field("userDataBytes", "The size of the user data; 0 if there is none."),
+            Field("networkConfigBytes", "The size of the machine's own network-config; 0 if the pool writes it."),
         ])
 
     package init(hostName: String, user: String, keys: [String], nameServers: [String], userDataBytes: Int) {
@@ -146,6 +157,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
     package var firewall: [String]
     package var cloudInit: CloudInitRequest?
     package var lacksUserData: Bool?
+    package var lacksNetworkConfig: Bool?
 
     /// Nil if the machine has no such settings.
     package init?(_ machine: VirtualMachine) {
@@ -167,6 +179,8 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             saved.keys = own.keys
             saved.nameServers = own.nameServers.map(\.description)
             saved.userData = String(decoding: own.userData, as: UTF8.self)
+            saved.searchDomains = own.searchDomains
+            saved.networkConfig = String(decoding: own.networkConfig, as: UTF8.self)
             return saved
         }
     }

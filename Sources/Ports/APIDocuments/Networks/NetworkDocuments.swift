@@ -12,6 +12,7 @@ package struct NetworkDocument: PageElement {
     package var everyone: Bool
     package var ranges: [AddressRangeDocument]
     package var nameServers: [String]
+    package var searchDomains: [String]
     package var firewall: [String]
     package var servers: [NetworkServerDocument]
     package var machineCount: Int
@@ -34,6 +35,7 @@ package struct NetworkDocument: PageElement {
             Field("everyone", "Whether all machines may use it."),
             Field("ranges", "The addresses that the pool gives out. Without a range, guests use DHCP or a chosen address."),
             Field("nameServers", .ipAddress, "The name servers that guests with cloud-init get."),
+            Field("searchDomains", .searchDomain, "The domains in which guests look for short names."),
             Field("firewall", .firewallRule, "The open ports of all its guests. The rules of a machine add to them."),
             Field("servers", "Its state on each server that can run machines."),
             Field("machineCount", "The number of machines in it that the reader sees."),
@@ -47,7 +49,7 @@ package struct NetworkDocument: PageElement {
 
     package init(
         name: String, kind: String, isDefined: Bool, bridge: String, groups: [String], everyone: Bool, ranges: [AddressRangeDocument],
-        nameServers: [String], firewall: [String], servers: [NetworkServerDocument], machineCount: Int
+        nameServers: [String], searchDomains: [String], firewall: [String], servers: [NetworkServerDocument], machineCount: Int
     ) {
         self.name = name
         self.kind = kind
@@ -57,6 +59,7 @@ package struct NetworkDocument: PageElement {
         self.everyone = everyone
         self.ranges = ranges
         self.nameServers = nameServers
+        self.searchDomains = searchDomains
         self.firewall = firewall
         self.servers = servers
         self.machineCount = machineCount
@@ -162,6 +165,7 @@ package struct NetworkSettingsRequest: APIObject {
     package var ranges: [String]?
     package var gateways: [String]?
     package var nameServers: [String]?
+    package var searchDomains: [String]?
     package var firewall: ChangeFirewallRequest?
 
     package static let schema = SchemaNotes(
@@ -183,6 +187,7 @@ package struct NetworkSettingsRequest: APIObject {
                 "The addresses to give out, one range for each IP version. Present interfaces keep their addresses."),
             Field("gateways", .ipAddress, count: 0...2, "The router of each range. It may be outside the subnet."),
             Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The name servers that guests with cloud-init get."),
+            Field("searchDomains", .searchDomain, count: 0...DomainName.searchDomains, "The domains in which guests look for short names."),
             Field("firewall", "The open ports of all its guests."),
         ])
 

@@ -84,6 +84,7 @@ enum NetworkWords {
         `ovm network show {network}` lists them].
         """,
         .mtuOutOfRange: "The MTU is not valid. => Choose {least} to {most} bytes.",
+        .networkConfigTooLong: "The network-config is longer than {limit} bytes. => Shorten the text.",
         .networkExists: """
         The name {network} is in use by network {other}. => Choose another name, or change that network[ with `ovm network set \
         {other}`].
@@ -152,6 +153,9 @@ enum NetworkWords {
         .rangeIsFull: """
         The range {range} of network {network} has no free address. => Delete a machine of the network, or let an administrator enlarge \
         the range[: `ovm network set {network} --range RANGE`].
+        """,
+        .searchDomainsInvalid: """
+        The search domains are invalid. => Enter at most {limit} names such as example.org, with at most {bytes} characters in all.
         """,
         .serverAddressHeld: """
         A virtual machine has the address {address}, so the server cannot have it. => Give the server another address, or change that of \

@@ -72,7 +72,10 @@ enum StorageWords {
         The SSH keys for the first boot are invalid. => Enter at most {limit} public keys of one line each, with at most {bytes} bytes in \
         total.
         """,
-        .hostNameInvalid: "The guest's host name is invalid. => Use 1 to 63 letters, digits and hyphens.",
+        .hostNameInvalid: """
+        The guest's host name is invalid. => Use 1 to 63 letters, digits and inner hyphens, or a full name such as web.example.org with \
+        at most 64 characters.
+        """,
         .imageTooLarge: "The image describes a disk that exceeds the limit of {limit} TiB. => Use an image of a smaller disk.",
         .kindDoesNotFitOrigin: """
         The request has `kind` set to `{kind}`, so "{volume}" cannot be {origin:origin}. => Only {kinds:article:or} can be \

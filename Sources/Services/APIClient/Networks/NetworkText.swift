@@ -29,6 +29,7 @@ package enum NetworkText {
         let ranges = network.ranges.map { "\($0.range)\($0.gateway.map { ", gateway \($0)" } ?? ""), \($0.used) of \($0.size) in use" }
         list.add("range", ranges.isEmpty ? ["none: guests use DHCP, or a chosen address"] : ranges)
         list.add("name servers", network.nameServers)
+        list.add("search domains", network.searchDomains)
         list.add("firewall", network.firewall.isEmpty ? ["no rules"] : network.firewall)
         list.add("servers", network.servers.map { "\($0.server): \($0.status)\($0.cause.map { ". \($0)" } ?? "")" })
         list.add("interfaces", (network.interfaces ?? []).map { ([$0.vm, $0.mac] + $0.addresses).joined(separator: " ") })
@@ -90,7 +91,10 @@ package enum NetworkText {
         list.add("user", settings.user)
         list.add("SSH keys", settings.keys.isEmpty ? ["none"] : settings.keys)
         list.add("name servers", settings.nameServers.isEmpty ? ["those of the networks"] : settings.nameServers)
+        list.add("search domains", settings.searchDomains.isEmpty ? ["those of the networks"] : settings.searchDomains)
         list.add("user data", settings.userDataBytes == 0 ? "none" : "\(settings.userDataBytes) bytes, not shown because it is secret")
+        let ownBytes = settings.networkConfigBytes
+        list.add("network-config", ownBytes == 0 ? "that of the pool" : "\(ownBytes) bytes, not shown because it is secret")
         return list
     }
 

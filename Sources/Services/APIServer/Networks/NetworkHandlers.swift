@@ -113,7 +113,8 @@ extension NetworkDocument {
         self.init(
             name: network.name.text, kind: network.kind.word, isDefined: network.id.number != 0, bridge: network.device,
             groups: network.groups.compactMap { state.groups[$0]?.name.text }, everyone: network.isForEveryone, ranges: ranges,
-            nameServers: network.nameServers.map(\.description), firewall: network.firewall.map(\.description), servers: servers,
+            nameServers: network.nameServers.map(\.description), searchDomains: network.searchDomains,
+            firewall: network.firewall.map(\.description), servers: servers,
             machineCount: machines)
         mtu = network.mtu
         if case .vlan(let tag, let device) = network.kind { (vlan, uplink) = (tag, device.text) }

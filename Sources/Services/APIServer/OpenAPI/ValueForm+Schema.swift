@@ -126,8 +126,10 @@ extension ValueForm {
         case .anyAddress: text(pattern: "^[0-9a-fA-F.:-]{2,45}$", example: "10.0.0.7")
         case .guestUser: text(pattern: "^[a-z][a-z0-9._-]{0,31}$", example: "ovm")
         case .userData: text(length: 0...NetworkLimits.userDataBytes, example: "#cloud-config\npackages: [nginx]\n")
+        case .networkConfig: text(length: 0...NetworkLimits.networkConfigBytes, example: "version: 2\nethernets: {eth0: {dhcp4: true}}\n")
+        case .searchDomain: text(pattern: "^[A-Za-z0-9][A-Za-z0-9.-]{0,239}$", example: "example.org")
         case .url: text(pattern: "^https?://[!-~]{1,2000}$", example: "https://example.org/debian-12.qcow2")
-        case .hostName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9-]{0,62}$", example: "web02")
+        case .hostName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9.-]{0,63}$", example: "web02")
         case .publicKey:
             text(
                 pattern: "^[ -~]{1,16384}$",

@@ -61,29 +61,48 @@ struct CloudInitArguments: ParsableArguments {
         help: ArgumentHelp("The account in the guest that gets the keys and sudo. A new machine gets `ovm` by default.", valueName: "name"))
     var user: String?
     @Option(
-        help: ArgumentHelp("A file with user data for cloud-init, or `none`. The pool never shows it again.", valueName: "file"),
+        help: ArgumentHelp(
+            "A file with user data for cloud-init, cloudbase-init, Ignition or Talos, or `none`. The pool never shows it again.",
+            valueName: "file"),
         completion: .file())
     var userData: String?
-    @Option(help: ArgumentHelp("The guest's host name. A new machine gets its own name by default.", valueName: "name"))
+    @Option(help: ArgumentHelp("The guest's short or full host name. A new machine gets its own name by default.", valueName: "name"))
     var hostname: String?
     @Option(help: ArgumentHelp("Name servers that replace those of the networks, or `none`.", valueName: "address,address"))
     var dns: [NameListArgument] = []
+    @Option(help: ArgumentHelp("Search domains that replace those of the networks, or `none`.", valueName: "domain,domain"))
+    var searchDomain: [NameListArgument] = []
+    @Option(
+        help: ArgumentHelp("A file that replaces the pool's network-config, or `none`. The pool never shows it again.", valueName: "file"),
+        completion: .file())
+    var networkConfig: String?
 
-    var isEmpty: Bool { sshKey.isEmpty && user == nil && userData == nil && hostname == nil && dns.isEmpty }
+    var isEmpty: Bool {
+        sshKey.isEmpty && dns.isEmpty && searchDomain.isEmpty && [user, userData, hostname, networkConfig].allSatisfy { $0 == nil }
+    }
 
     /// Reads the files.
     func request() throws -> CloudInitRequest {
         var request = CloudInitRequest()
         if !sshKey.isEmpty { request.keys = sshKey == ["none"] ? [] : try Self.keys(in: sshKey) }
-        request.userData = try userData.map { $0 == "none" ? "" : try ConfigurationFile.text($0) }
-        guard request.userData?.isEmpty != true || userData == "none" else {
-            Console.complain("The file with the user data is empty. To remove the user data, write `--user-data none`.")
-            throw ExitCode(1)
-        }
+        request.userData = try Self.secret("user data", in: userData, option: "--user-data")
+        request.networkConfig = try Self.secret("network-config", in: networkConfig, option: "--network-config")
         request.user = user
         request.hostName = hostname
         request.nameServers = dns.values()
+        request.searchDomains = searchDomain.values()
         return request
+    }
+
+    private static func secret(_ name: String, in file: String?, option: String) throws -> String? {
+        guard let file else { return nil }
+        guard file != "none" else { return "" }
+        let text = try ConfigurationFile.text(file)
+        guard !text.isEmpty else {
+            Console.complain("The file with the \(name) is empty. To remove the \(name), write `\(option) none`.")
+            throw ExitCode(1)
+        }
+        return text
     }
 
     static func keys(in files: [String]) throws -> [String] {
@@ -106,7 +125,7 @@ struct GuestArguments: ParsableArguments {
 
     func validate() throws {
         guard !noCloudInit || settings.isEmpty else {
-            throw ValidationError("--no-cloud-init cannot be combined with --ssh-key, --user, --user-data, --hostname or --dns.")
+            throw ValidationError("--no-cloud-init cannot be combined with a setting of cloud-init, such as --ssh-key or --hostname.")
         }
     }
 

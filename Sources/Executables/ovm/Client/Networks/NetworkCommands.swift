@@ -28,6 +28,8 @@ struct NetworkCommands: AsyncParsableCommand {
         var gateway: [NameListArgument] = []
         @Option(help: ArgumentHelp("The name servers that guests with cloud-init get, or `none`.", valueName: "address,address"))
         var dns: [NameListArgument] = []
+        @Option(help: ArgumentHelp("The domains in which guests look for short names, or `none`.", valueName: "domain,domain"))
+        var searchDomain: [NameListArgument] = []
         @Option(help: ArgumentHelp("The largest packet (default: 1500 for a VLAN, 1450 for a private network).", valueName: "bytes"))
         var mtu: Int?
         @Option(help: ArgumentHelp("Let the machines of these groups use the network.", valueName: "group,group"), completion: .groupNames)
@@ -40,6 +42,7 @@ struct NetworkCommands: AsyncParsableCommand {
             request.ranges = range.values()
             request.gateways = gateway.values()
             request.nameServers = dns.values()
+            request.searchDomains = searchDomain.values()
             request.mtu = mtu
             request.everyone = everyone
             request.addGroups = group.isEmpty ? nil : group.names

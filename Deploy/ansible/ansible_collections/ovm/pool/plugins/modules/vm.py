@@ -44,8 +44,14 @@ options:
   cloud_init: {type: bool, description: Whether the machine has cloud-init settings. The machine must be off for a change.}
   ssh_keys: {type: list, elements: str, description: All public SSH keys for cloud-init. These are texts and not file names.}
   user: {type: str, description: The account in the guest that gets the keys and sudo.}
-  hostname: {type: str, description: The host name of the guest.}
+  hostname: {type: str, description: The short or full host name of the guest.}
   dns: {type: list, elements: str, description: Name servers that replace those of the networks.}
+  search_domains: {type: list, elements: str, description: Search domains that replace those of the networks.}
+  network_config:
+    type: str
+    description:
+      - A network-config that replaces the one of the pool. An empty text removes it.
+      - It is a secret like the user data. Its digest is in the tag C(ansible/network-config).
   user_data:
     type: str
     description:
@@ -95,16 +101,17 @@ from ipaddress import ip_address, ip_interface, ip_network
 
 from ansible_collections.ovm.pool.plugins.module_utils.client import Failure, MachineModule
 
-DIGEST_TAG = "ansible/user-data"
+DIGEST_TAGS = dict(user_data="ansible/user-data", network_config="ansible/network-config")
 SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers")
-CLOUD_INIT = ("ssh_keys", "user", "hostname", "dns", "user_data")
+CLOUD_INIT = ("ssh_keys", "user", "hostname", "dns", "search_domains", *DIGEST_TAGS)
 TEXTS = dict(type="list", elements="str")
 OPTIONS = dict(
     {key: {} for key in ("template", "memory", "repository", "user", "hostname", "group")},
-    **{key: TEXTS for key in ("disks", "networks", "addresses", "gateways", "firewall", "dns", "preferred_servers")},
+    **{key: TEXTS for key in ("disks", "networks", "addresses", "gateways", "firewall", "dns", "search_domains", "preferred_servers")},
     state=dict(choices=["present", "absent"], default="present"),
     configuration=dict(no_log=True),
     user_data=dict(no_log=True),
+    network_config=dict(no_log=True),
     ssh_keys=dict(TEXTS, no_log=False),
     vcpus=dict(type="int"),
     tags=dict(type="dict"),
@@ -135,9 +142,9 @@ def rule(text):
     return f"{transport}:{low}" + (f"-{high}" if high not in (None, low) else "") + (f":{ip_network(source)}" if source else "")
 
 
-def digest(user_data, machine):
+def digest(secret, machine):
     """Everybody who sees the machine can read the tag. scrypt makes it slow to guess a password in a known text."""
-    return hashlib.scrypt(user_data.encode(), salt=machine["uuid"].encode(), n=2**14, r=8, p=5, dklen=16).hex()
+    return hashlib.scrypt(secret.encode(), salt=machine["uuid"].encode(), n=2**14, r=8, p=5, dklen=16).hex()
 
 
 def wishes(params):
@@ -153,6 +160,7 @@ def wishes(params):
         preferred_servers=lambda names: sorted(set(names)),
         tags=lambda tags: {str(key): text if text is None or isinstance(text, str) else json.dumps(text) for key, text in tags.items()},
         user_data=lambda text: f"{len(text.encode())} secret bytes",
+        network_config=lambda text: f"{len(text.encode())} secret bytes",
     )
     wished = {}
     for key in OPTIONS:
@@ -189,6 +197,8 @@ def describe(module, machine, wished):
         hostname=guest.get("hostName"),
         dns=[str(ip_address(text)) for text in guest.get("nameServers", [])],
         user_data=f"{guest.get('userDataBytes', 0)} secret bytes",
+        network_config=f"{guest.get('networkConfigBytes', 0)} secret bytes",
+        search_domains=guest.get("searchDomains", []),
     )
     # A wish without a prefix length accepts each length. A wish for one IP version accepts each address of the other one.
     fixed = {ip_interface(text).version: ip_interface(text) for text in first.get("addresses", [])}
@@ -196,12 +206,13 @@ def describe(module, machine, wished):
     present["addresses"] = sorted(str(address if "/" in text else address.ip) for text, address in pairs if address)
     if set(wished.get("gateways", [])) <= set(present["gateways"]):
         present["gateways"] = wished.get("gateways")
-    if "tags" in wished or "user_data" in wished:
+    if any(key in wished for key in ("tags", *DIGEST_TAGS)):
         tags = {tag["key"]: tag["value"] for tag in module.client.read("vm tag ls", module.name)["tags"]}
         present["tags"] = {key: tags.get(key) for key in wished.get("tags", {})}
-        user_data = module.params["user_data"]
-        if user_data and present["user_data"] == wished.get("user_data") and tags.get(DIGEST_TAG) != digest(user_data, machine):
-            present["user_data"] += " with another digest"
+        for key, tag in DIGEST_TAGS.items():
+            secret = module.params[key]
+            if secret and present[key] == wished.get(key) and tags.get(tag) != digest(secret, machine):
+                present[key] += " with another digest"
     if "disks" in wished or "repository" in wished:
         disks = volumes(module, machine)
         present["disks"] = [
@@ -271,14 +282,19 @@ def cloud_init_options(module, values):
         options["ssh_key"] = private_file(module, "\n".join(values["ssh_keys"])) if values["ssh_keys"] else "none"
     if "dns" in values:
         options["dns"] = values["dns"] or "none"
+    if "search_domains" in values:
+        options["search_domain"] = values["search_domains"] or "none"
+    if "network_config" in values:
+        options["network_config"] = private_file(module, module.params["network_config"]) if module.params["network_config"] else "none"
     if "user_data" in values:
         options.update(user_data="-" if module.params["user_data"] else "none", stdin=module.params["user_data"])
     return options
 
 
 def store_digest(module, machine):
-    if module.params["user_data"]:
-        module.change("vm tag set", module.name, DIGEST_TAG, digest(module.params["user_data"], machine))
+    for key, tag in DIGEST_TAGS.items():
+        if module.params[key]:
+            module.change("vm tag set", module.name, tag, digest(module.params[key], machine))
 
 
 def create(module, wished):
@@ -323,7 +339,7 @@ def update(module, machine, present, wished):
         module.change("vm cloud-init delete", name)
     elif any(key in new for key in ("cloud_init", *CLOUD_INIT)):
         module.change("vm cloud-init set", name, **cloud_init_options(module, new))
-        if "user_data" in new:
+        if any(key in new for key in DIGEST_TAGS):
             store_digest(module, machine)
         if "server" in machine:
             module.warn(f"{name} is not off. Its guest reads the new cloud-init settings at its next boot.")
