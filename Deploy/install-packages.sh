@@ -39,6 +39,8 @@ case $purpose in
   servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
   # For `make test-all SUITES=cloud-init`.
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
+  # For `make test-all SUITES=cloud-writers`. pip compiles a library of cloudbase-init.
+  cloud-writers) packages=(debian-archive-keyring iproute2 util-linux mount xorriso gcc python3-dev) ;;
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl openssh-client libfaketime gcc libc6-dev) ;;
   # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
@@ -55,7 +57,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible model package firmware uefi servers cloud-init laboratory debian-guest benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible model package firmware uefi servers cloud-init cloud-writers laboratory debian-guest benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac
