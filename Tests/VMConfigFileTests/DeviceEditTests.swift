@@ -91,6 +91,7 @@ struct DeviceEditTests {
         #expect(try refusal(.attachDisk("/b.img,raw,xvda,w")).kind == .taken)
         #expect(try refusal(.attachInterface("mac=00:16:3e:11:22:33")).kind == .taken)
         #expect(try refusal(.attachDisk("/b.img,floppy,xvdb,w")).kind == .malformed)
+        #expect(try refusal(.attachInterface("brigde=xenbr1")).kind == .malformed)
         #expect(try refusal(.attachInterface("rate=fast")).kind == .malformed)
         #expect(try refusal(.detachDisk("xvdb")).remedy == "Choose one of these: xvda, hdc.")
         #expect(try refusal(.detachInterface("00:16:3e:00:00:09")).kind == .absent)

@@ -164,6 +164,11 @@ extension DomainSettings {
         do throws(DomainConfigurationError) { added = try DeviceElement.interface(text) } catch {
             throw DeviceEditRefusal(error)
         }
+        if let unknown = added.others.first {
+            throw DeviceEditRefusal(
+                kind: .malformed, cause: "The interface parameter \(DisplayText.quoted(unknown.key)) is unknown.",
+                remedy: "Check the spelling. Usual parameters are `bridge=`, `mac=`, `model=` and `rate=`.")
+        }
         writeOutIdentities(addresses)
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
             throw DeviceEditRefusal(
