@@ -2,6 +2,7 @@ package import APIDocuments
 package import PoolModel
 package import PoolRequests
 package import PoolStateMachine
+import PoolViews
 import VMConfigFile
 
 /// The new values for a template, after they were checked.
@@ -32,6 +33,10 @@ package struct TemplateEdit: Sendable {
         settings.boot = wanted.bootOrder ?? settings.boot
         settings.resize(memory: memory, virtualCPUs: wanted.virtualCPUs)
         if let networks = wanted.networks { try settings.move(to: networks, state) }
+        // The pool reviews the networks of machines only. A user gets the same refusal for a hidden network as for a missing one.
+        for network in wanted.networks ?? [] where !state.isComplete && state.formatVersion >= NetworkLimits.format {
+            if !former.settings.interfaces.contains(where: { $0.bridge == network }) { _ = try state.network(atPath: network) }
+        }
         try hardware.apply(to: &settings)
         let text = try ConfigurationEdit.edited { () throws(DomainConfigurationError) in try former.text(with: settings) }
         let new = try MachineReading.parse(text)
