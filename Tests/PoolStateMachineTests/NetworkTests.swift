@@ -213,4 +213,102 @@ import Testing
         #expect(try machine("a").ports == [port] && (try machine("a").changedAt) == version)
         #expect(pool.scene.state.parts.events.count == events)
     }
+
+    private func settings(_ name: String) throws -> InterfaceSettings { try machine(name).requirements.interfaces[0].settings }
+
+    private mutating func move(_ name: String, to network: String) throws -> CommandOutcome {
+        let present = try machine(name)
+        var needs = present.requirements
+        needs.interfaces[0].bridge = network
+        let edit = ConfigurationChange(
+            basis: PoolState.digest(ofConfigurationOf: present), configuration: present.configuration, requirements: needs,
+            keepsDomain: true,
+            hostSettings: [])
+        return pool.scene.apply(.machine(.numbered(present.id), .change(MachineChange(configuration: edit))), by: pool.sara)
+    }
+
+    private mutating func openBridge(range: String? = nil) throws {
+        var change = NetworkChange()
+        change.isForEveryone = true
+        change.ranges = range.flatMap { AddressRange($0) }.map { [$0] }
+        pool.scene.apply(.network(.change(try #require(NetworkName("xenbr0")), change)))
+    }
+
+    @Test("a running guest with its own address moves to another network and back", arguments: [false, true])
+    mutating func movesOwnAddress(isReserved: Bool) throws {
+        try openBridge(range: "10.5.0.0/24")
+        var interface = Self.interface("shop", isReserved ? "10.0.20.4" : nil)
+        interface.settings.setsOwnAddress = true
+        interface.settings.isUnplugged = true
+        try create("a", interface)
+        let id = try machine("a").id
+        let before = try settings("a")
+        try pool.scene.start(id)
+        expectRefused(try move("a", to: "xenbr0"), .machineStateForbids)
+        pool.scene.observe(id, .running)
+
+        #expect(try move("a", to: "xenbr0") == .done(.none))
+        #expect(try addresses("a") == [])
+        #expect(try move("a", to: "shop") == .done(.none))
+
+        #expect(try settings("a") == before)
+        #expect(pool.scene.state.inconsistency == nil)
+    }
+
+    @Test("a carried VLAN needs the right to its network, and keeps that network from being deleted")
+    mutating func carriesVLANs() throws {
+        try openBridge()
+        var trunk = Self.interface("xenbr0")
+        trunk.settings.vlans = ["shop"]
+        expectRefused(try create("x", trunk, by: pool.leo), .networkNotFound)
+        try create("a", trunk)
+        trunk.isRestored = true
+        try create("restored", trunk, by: pool.leo)
+
+        #expect(try settings("restored").vlans == [])
+        expectRefused(pool.scene.apply(.network(.delete(shop))), .networkConflict)
+        expectRefused(try move("a", to: "shop"), .invalidValue)
+        _ = try change("a") { $0.vlans = [] }
+        _ = try change("a", by: PoolScene.root) { $0.isTrusted = true }
+        expectRefused(try change("a") { $0.vlans = ["shop"] }, .administratorNeeded)
+    }
+
+    @Test("a range does not give out the addresses that it leaves out, and a user cannot choose them")
+    mutating func leavesAddressesOut() throws {
+        var change = NetworkChange()
+        change.excluded = ["10.0.20.3", "10.0.20.2-4"].compactMap { AddressSpan($0) }
+        pool.scene.apply(.network(.change(shop, change)))
+
+        try create("a", Self.interface())
+
+        #expect(try addresses("a") == ["10.0.20.5"])
+        #expect(pool.scene.state.networks["shop"]?.ranges.map(\.count) == [2])
+        expectRefused(try create("b", Self.interface("shop", "10.0.20.3")), .administratorNeeded)
+    }
+
+    @Test("a user cannot claim the address that the guest of another group uses")
+    mutating func protectsSeenAddress() throws {
+        try openBridge()
+        try create("a", Self.interface("xenbr0"))
+        let victim = try machine("a")
+        try pool.scene.start(victim.id)
+        let address = try #require(IPAddress("10.5.0.7"))
+        let port = PortObservation(address: victim.requirements.interfaces[0].address ?? 0, isFiltered: true, seen: [address])
+        pool.scene.apply(.network(.report(server: PoolScene.one, [port], restoredFilters: 0)), by: .server(PoolScene.one))
+
+        expectRefused(try create("thief", Self.interface("xenbr0", "10.5.0.7/24"), by: pool.leo), .networkConflict)
+        _ = try change("a") { $0.addresses = [StaticAddress(address, prefixLength: 24)] }
+        #expect(pool.scene.state.addresses(outsideRangesOf: "xenbr0") == [address])
+    }
+
+    @Test("an interface loses its gateway in one step, and keeps its address")
+    mutating func removesGateway() throws {
+        var interface = Self.interface("shop", "10.0.20.2")
+        interface.settings.addresses[0].gateway = IPAddress("10.0.20.9")
+        try create("a", interface)
+
+        _ = try change("a") { $0.removesGateways = true }
+
+        #expect(try settings("a").addresses.map(\.gateway) == [nil])
+    }
 }

@@ -17,6 +17,10 @@ import WireFormat
         var interface = InterfaceRequirement(bridge: "shop", rate: .zero, address: 2)
         interface.settings = InterfaceSettings(
             addresses: [StaticAddress(address, prefixLength: 64, gateway: address)], sharedAddresses: [address], isTrusted: true)
+        interface.settings.parkedAddresses = [StaticAddress(address, prefixLength: 48)]
+        interface.settings.setsOwnAddress = true
+        interface.settings.isUnplugged = true
+        interface.settings.vlans = ["a"]
         definition = MachineDefinition(
             name: try #require(VirtualMachineName("networked")), uuid: UniqueIdentifier(high: 43, low: 43), configuration: "",
             requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(1), virtualCPUs: 1, interfaces: [interface]),
@@ -47,6 +51,11 @@ import WireFormat
         interface.addresses = []
         interface.sharedAddresses.added = [address]
         interface.isTrusted = false
+        interface.setsOwnAddress = false
+        interface.isUnplugged = true
+        interface.vlans = []
+        interface.removesGateways = true
+        change.excluded = [try #require(AddressSpan("fd00::6"))]
         (settings.keys, settings.userData) = ([], [])
         settings.searchDomains = []
         settings.networkConfig = []
@@ -81,6 +90,7 @@ import WireFormat
         network.groups = [GroupID(3)]
         network.isForEveryone = true
         network.ranges = [range]
+        network.ranges[0].excluded = [try #require(AddressSpan("fd00::6-7"))]
         network.changedAt = LogIndex(9)
         network.ranges[0].gateway = address
         network.nameServers = [address]

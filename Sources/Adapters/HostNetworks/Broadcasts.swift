@@ -12,7 +12,9 @@ struct Broadcasts {
     func announce(_ ports: [PortFilter]) throws(NetworkError) {
         let reader = try LinkReader()
         let links = try reader.links()
-        let targets = ports.compactMap { port in links[port.bridge].map { (address: port.address, bridge: $0) } }
+        let plugged = ports.filter { !$0.isUnplugged }
+        let all: [PortFilter] = plugged + plugged.flatMap { Array($0.vlans.values) }
+        let targets = all.compactMap { port in links[port.bridge].map { (address: port.address, bridge: $0) } }
         for pause in targets.isEmpty ? [] : Self.pauses {
             poll(nil, 0, pause)
             for (address, bridge) in targets {

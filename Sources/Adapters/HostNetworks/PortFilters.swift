@@ -34,7 +34,9 @@ struct PortFilters {
         // The new time of the file protects it from `forget`.
         for filter in filters { try store(filter) }
         let addresses = Set(filters.map(\.address))
-        let ports = Self.ports(in: try LinkReader().links(), unhooked: [:]).filter { addresses.contains($0.address) }
+        let links = try LinkReader().links()
+        let ports = Self.ports(in: links, unhooked: [:]).filter { addresses.contains($0.address) }
+        if let failure = try connect(ports, links).values.first { throw failure }
         if !ports.isEmpty, let failure = try update(ports).values.first { throw failure }
     }
 
@@ -52,7 +54,9 @@ struct PortFilters {
             do { try store(filter) } catch { failure = error }
         }
         let ports = Self.ports(in: links, unhooked: unhooked.filter { listed.contains($0.value) })
-        let failures = try update(ports)
+        let closed = try connect(ports, links)
+        failure = failure ?? closed.values.first
+        let failures = try update(ports.filter { closed[$0.link.index] == nil })
         forget(files.subtracting(listed).subtracting(ports.map(\.address)))
         try deleteLeftovers(links)
         if let failure { throw failure }
@@ -88,6 +92,23 @@ struct PortFilters {
         }
     }
 
+    /// Gives each port its bridge and its VLAN devices. Returns the failures by the index of the device. Those ports must stay closed.
+    private func connect(_ ports: [Port], _ earlier: Links) throws(NetworkError) -> [Int: NetworkError] {
+        var failures: [Int: NetworkError] = [:]
+        for port in ports where port.link.guest != nil {
+            guard let filter = stored[port.address]?.filter, !PortWiring(port: port.link, filter: filter, links: earlier).isRight else {
+                continue
+            }
+            // The hook may have been at work.
+            let links = try LinkReader().links()
+            guard let link = links[index: port.link.index], link.isUp else { continue }
+            let wiring = PortWiring(port: link, filter: filter, links: links)
+            guard !wiring.isRight else { continue }
+            do { try wiring.repair(with: programs) } catch { failures[link.index] = error }
+        }
+        return failures
+    }
+
     /// Loads the rules of each port that has other rules, or none. Returns the failures by the index of the device.
     private mutating func update(_ ports: [Port]) throws(NetworkError) -> [Int: NetworkError] {
         let tables = try TableReader()
@@ -99,8 +120,17 @@ struct PortFilters {
                 stored[port.address] = (nil, StampedRules(stored: text).stamp)
             }
             guard let wanted = stored[port.address]?.stamp, checked.stamps[port.link.index] != wanted else { continue }
-            let found = [try tables.stamp(table: port.table, chain: "out"), try tables.stamp(table: port.table, chain: "in")]
-            if found == [wanted, wanted] { checked.stamps[port.link.index] = wanted } else { stale.append((port, found.contains(nil))) }
+            var found = [try tables.stamp(table: port.table, chain: "out"), try tables.stamp(table: port.table, chain: "in")]
+            let vlans = found == [wanted, wanted] ? stored[port.address]?.filter?.vlans : nil
+            for tag in (vlans ?? [:]).keys {
+                let table = "\(PortRules.prefix)\(PortWiring.stem(of: port.link)).\(tag)"
+                for chain in ["out", "in"] { found.append(try tables.stamp(table: table, chain: chain)) }
+            }
+            if found.allSatisfy({ $0 == wanted }) {
+                checked.stamps[port.link.index] = wanted
+            } else {
+                stale.append((port, found.contains(nil)))
+            }
         }
         guard !stale.isEmpty else { return [:] }
         // The hook sets a port down before it deletes the table. So a port that is still up has lost its table in another way.
@@ -120,7 +150,12 @@ struct PortFilters {
     /// A port that came without the hook also gets its alias here.
     private func load(_ ports: [Port], _ links: Links) -> NetworkError? {
         do {
-            try programs.load(ports.map { WholeFile.read(path($0.address))?.filling(PortRules.port, with: $0.link.name) ?? "" }.joined())
+            var rules = ""
+            for port in ports {
+                let text = WholeFile.read(path(port.address)) ?? ""
+                rules += text.filling(PortRules.port, with: port.link.name).filling(PortRules.stem, with: PortWiring.stem(of: port.link))
+            }
+            try programs.load(rules)
             for port in ports where port.link.guest == nil {
                 let alias = "ovm \(port.address.macText) \(links[index: port.link.master]?.name ?? "-")"
                 try programs.run("ip", ["link", "set", "dev", port.link.name, "alias", alias])

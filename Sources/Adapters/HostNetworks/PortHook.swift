@@ -19,6 +19,7 @@ struct PortHook {
         # Written by the ovm agent: see DESIGN.md of HostNetworks.
         export PATH='\#(paths.programs.joined(separator: ":"))'
         xen='\#(paths.bridgeScript)'
+        export LC_ALL=C
 
         fail() {
           xenstore-write "$XENBUS_PATH/hotplug-error" "${1:0:1000}" "$XENBUS_PATH/hotplug-status" error
@@ -50,8 +51,19 @@ struct PortHook {
         [ "${rules%%$'\n'*}" = "# bridge $bridge" ] \
           || fail "The filter of the interface $mac is not for the bridge $bridge. Start its virtual machine with ovm."
         # The agent ignores a port that is down. Xen's script sets it up in its last step.
-        words=$(ip link set dev "$port" down alias "ovm $mac $bridge" 2>&1) \
-          && words=$(nft -f - 2>&1 <<<"$deletion"$'\n'"${rules//\#(PortRules.port)/$port}") \
+        words=$(ip link set dev "$port" down alias "ovm $mac $bridge" 2>&1) || fail "$port cannot be set down ($words). Retry."
+        if [[ $rules == *'# vlan '* ]]; then
+          # The VLAN devices go up and down with the port, and end with it.
+          index=$(ip -o link show dev "$port")
+          printf -v stem '\#(PortWiring.prefix)%x' "${index%%:*}"
+          rules=${rules//\#(PortRules.stem)/$stem}
+          while read -r _ _ tag master; do
+            ip link delete dev "$stem.$tag" 2>/dev/null
+            words=$(ip link add link "$port" name "$stem.$tag" address \#(PortWiring.address) master "$master" type vlan id "$tag" 2>&1) \
+              || fail "$port cannot carry VLAN $tag ($words). Check that its network is ready on this server."
+          done < <(grep '^# vlan ' <<<"$rules")
+        fi
+        words=$(nft -f - 2>&1 <<<"$deletion"$'\n'"${rules//\#(PortRules.port)/$port}") \
           || fail "The filter of $port cannot be loaded (${words%%$'\n'*}). Install nftables, and use Linux 5.16 or later."
         exec "$xen" "$@"
 

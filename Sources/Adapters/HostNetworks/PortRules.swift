@@ -7,15 +7,32 @@ import PoolModel
 struct PortRules {
     /// Stands for the name of the device.
     static let port = "@PORT@"
+    /// Stands for the beginning of the names of its VLAN devices.
+    static let stem = "@STEM@"
     /// The name of a table is this and the name of its device.
     static let prefix = "ovm_"
     /// Frames to these addresses pass all hooks of a bridge, and reach Domain-0.
     static let controlFrames = "ether daddr & ff:ff:ff:ff:ff:f0 == 01:80:c2:00:00:00 drop"
 
-    let filter: PortFilter
+    /// Shows that a tagged frame comes from a VLAN device of the port, and not from the port's own bridge.
+    private static let vlanMark = "0x6f766d"
 
+    let filter: PortFilter
+    /// Set for the table of one VLAN device.
+    var tag: Int?
+
+    /// The hook reads the first lines.
     var rules: StampedRules {
-        let table = "table netdev \(Self.prefix)\(Self.port)"
+        let vlans = filter.vlans.sorted { $0.key < $1.key }
+        var lines = ["# bridge \(filter.bridge)"]
+        for (number, vlan) in vlans { lines.append("# vlan \(number) \(vlan.bridge)") }
+        lines += tableLines
+        for (number, vlan) in vlans { lines += PortRules(filter: vlan, tag: number).tableLines }
+        return StampedRules(template: lines.joined(separator: "\n") + "\n")
+    }
+
+    private var tableLines: [String] {
+        let name = "netdev \(Self.prefix)\(device)"
         // The kernel reserves 128 KiB for each set of UDP flows.
         let sets = [(4, "ipv4_addr"), (6, "ipv6_addr")].flatMap { version, type in
             [
@@ -25,15 +42,54 @@ struct PortRules {
         }
         let body = Forgery.allCases.map { "counter \($0.rawValue) { }" } + sets + (filter.isTrusted ? trusted : untrusted) + incoming
         // A flush deletes only the rules. The sets and the counters keep their content.
-        let lines = ["# bridge \(filter.bridge)", table, "flush \(table)", "\(table) {"] + body.map { " " + $0 } + ["}", ""]
-        return StampedRules(template: lines.joined(separator: "\n"))
+        var lines = ["table \(name)", "flush table \(name)", "table \(name) {"]
+        for version in IPAddress.Version.allCases where !taken(version).isEmpty {
+            lines.append(" set taken\(version.rawValue) { type ipv\(version.rawValue)_addr; }")
+        }
+        lines += body.map { " " + $0 }
+        lines.append("}")
+        for version in IPAddress.Version.allCases where !taken(version).isEmpty {
+            let addresses = taken(version).map(\.description).joined(separator: ", ")
+            lines.append("flush set \(name) taken\(version.rawValue)")
+            lines.append("add element \(name) taken\(version.rawValue) { \(addresses) }")
+        }
+        return lines
     }
 
+    private var device: String { tag.map { "\(Self.stem).\($0)" } ?? Self.port }
     private var mac: String { filter.address.macText }
     private var hasFirewall: Bool { !filter.firewall.isEmpty }
     private func drop(_ forgery: Forgery) -> String { "counter name \"\(forgery.rawValue)\" drop" }
     private func chain(_ name: String, _ rules: [String]) -> [String] { ["chain \(name) {"] + rules.map { " " + $0 } + ["}"] }
-    private func hook(_ name: String) -> String { "type filter hook \(name) device \"\(Self.port)\" priority 0; policy drop;" }
+
+    /// A base chain. The cable and the VLANs come before its other rules.
+    private func base(isOutgoing: Bool, _ rules: [String]) -> [String] {
+        var first = ["type filter hook \(isOutgoing ? "ingress" : "egress") device \"\(device)\" priority 0; policy drop;"]
+        if filter.isUnplugged { first.append("meta length >= 0 drop") }
+        if tag != nil, !isOutgoing { first.append("meta mark set \(Self.vlanMark)") }
+        if !filter.vlans.isEmpty {
+            let tags = filter.vlans.keys.sorted().map { String($0) }.joined(separator: ", ")
+            first.append(isOutgoing ? "ether type 8021q vlan id { \(tags) } accept" : "meta mark \(Self.vlanMark) accept")
+        }
+        if tag != nil || !filter.vlans.isEmpty { first.append("ether type { 8021q, 8021ad } drop") }
+        return chain(isOutgoing ? "out" : "in", first + rules)
+    }
+
+    private func taken(_ version: IPAddress.Version) -> [IPAddress] { (filter.taken[version] ?? []).filter { !filter.shared.contains($0) } }
+
+    /// Drops each use of the address of another interface.
+    private var thefts: [String] {
+        var matches: [String] = []
+        if !taken(.v4).isEmpty { matches += ["ip saddr @taken4", "arp saddr ip @taken4", "arp saddr ip 0.0.0.0 arp daddr ip @taken4"] }
+        if !taken(.v6).isEmpty {
+            // nft 1.0.6 has no name for the target, so that is a number.
+            let targets = taken(.v6).map { "0x" + Hexadecimal.encode($0.bytes) }.joined(separator: ", ")
+            matches.append("ip6 saddr @taken6")
+            matches.append("icmpv6 type nd-neighbor-advert @th,64,128 { \(targets) }")
+            matches.append("ip6 saddr :: icmpv6 type nd-neighbor-solicit @th,64,128 { \(targets) }")
+        }
+        return matches.map { "\($0) \(drop(.ipAddress))" }
+    }
 
     /// The verdict for a legal frame that may be a datagram.
     private var pass: String { hasFirewall ? "goto flows" : "accept" }
@@ -53,14 +109,14 @@ struct PortRules {
     private static let see6 = "icmpv6 type { 135, 136 } ip6 saddr != { ::, fe80::/10 } update @seen6 { ip6 saddr }"
 
     private var trusted: [String] {
-        let first = [hook("ingress"), "\(Self.controlFrames) \(StampedRules.mark)", "meta l4proto tcp accept"]
-        return chain("out", first + [Self.see4, Self.see6, pass])
+        let first = ["\(Self.controlFrames) \(StampedRules.mark)", "meta l4proto tcp accept"]
+        return base(isOutgoing: true, first + [Self.see4, Self.see6, pass])
     }
 
     private var untrusted: [String] {
         // `ether type` also sees a VLAN tag that the kernel has moved out of the frame. `meta protocol` does not.
         let out = [
-            hook("ingress"), "\(Self.controlFrames) \(StampedRules.mark)",
+            "\(Self.controlFrames) \(StampedRules.mark)",
             // Most frames end at one of these two rules.
             "ether saddr \(mac) ether type ip ip protocol tcp ip saddr \(senders(.v4)) accept",
             "ether saddr \(mac) ether type ip6 ip6 nexthdr tcp ip6 saddr \(senders(.v6)) accept",
@@ -74,7 +130,8 @@ struct PortRules {
             "arp saddr ip 0.0.0.0 arp daddr ip \(senders(.v4)) accept", "arp saddr ip 0.0.0.0 \(drop(.ipAddress))",
             "arp saddr ip != \(senders(.v4)) \(drop(.ipAddress))", Self.see4, "arp operation { request, reply } accept",
         ]
-        return chain("out", out) + chain("out_arp", arp) + chain("out4", out4) + chain("out6", out6) + chain("out_nd", discovery)
+        let first = base(isOutgoing: true, thefts + out)
+        return first + chain("out_arp", arp) + chain("out4", out4) + chain("out6", out6) + chain("out_nd", discovery)
     }
 
     private var out4: [String] {
@@ -137,7 +194,7 @@ struct PortRules {
                 "ether daddr != \(mac) ether daddr & 01:00:00:00:00:00 == 00:00:00:00:00:00 drop \(StampedRules.mark)",
                 "ether type { ip, ip6, arp } \(next)",
             ]
-        return chain("in", [hook("egress")] + rules) + (hasFirewall ? chain("firewall", firewall) + chain("flows", flows) : [])
+        return base(isOutgoing: false, rules) + (hasFirewall ? chain("firewall", firewall) + chain("flows", flows) : [])
     }
 
     private var firewall: [String] {

@@ -9,6 +9,7 @@ extension WireField {
     static func networkName(_ text: String) throws(WireError) -> NetworkName { try present(NetworkName(text), "network") }
     static func ipAddress(_ text: String) throws(WireError) -> IPAddress { try present(IPAddress(text), "ip_address") }
     static func firewallRule(_ text: String) throws(WireError) -> FirewallRule { try present(FirewallRule(text), "firewall_rule") }
+    fileprivate static func addressSpan(_ text: String) throws(WireError) -> AddressSpan { try present(AddressSpan(text), "excluded") }
     fileprivate static func range(_ text: String) throws(WireError) -> AddressRange { try present(AddressRange(text), "range") }
 
     static func present<Value>(_ value: Value?, _ what: String) throws(WireError) -> Value {
@@ -89,6 +90,7 @@ extension WireNetworkChange {
         if let value = change.mtu { mtu = UInt32(clamping: value) }
         (groups, firewall) = (WireListChange(change.groups) { WireField.text($0) }, WireListChange(change.firewall, \.description))
         if let value = change.isForEveryone { isForEveryone = value }
+        if let values = change.excluded { excluded = WireTextList(values) }
         if let values = change.ranges { ranges = WireTextList(values) }
         if let values = change.gateways { gateways = WireTextList(values) }
         if let values = change.nameServers { nameServers = WireTextList(values) }
@@ -100,6 +102,7 @@ extension WireNetworkChange {
         if hasMtu { change.mtu = Int(mtu) }
         (change.groups, change.firewall) = (try groups.model(WireField.group), try firewall.model(WireField.firewallRule))
         if hasIsForEveryone { change.isForEveryone = isForEveryone }
+        if hasExcluded { change.excluded = try excluded.texts.converted(WireField.addressSpan) }
         if hasRanges { change.ranges = try ranges.texts.converted(WireField.range) }
         if hasGateways { change.gateways = try gateways.texts.converted(WireField.ipAddress) }
         if hasNameServers { change.nameServers = try nameServers.texts.converted(WireField.ipAddress) }
@@ -189,6 +192,10 @@ extension WireGuestRequest {
                 $0.addresses = (change.addresses ?? []).map { WireStaticAddress($0) }
                 $0.sharedAddresses = WireListChange(change.sharedAddresses, \.description)
                 if let isTrusted = change.isTrusted { $0.isTrusted = isTrusted }
+                if let isOwn = change.setsOwnAddress { $0.setsOwnAddress = isOwn }
+                if let isUnplugged = change.isUnplugged { $0.isUnplugged = isUnplugged }
+                if let names = change.vlans { $0.vlans = WireTextList(names) }
+                $0.removesGateways = change.removesGateways
             }
         case .changeFirewall(let change): firewall = WireListChange(change, \.description)
         case .changeCloudInit(let change?): cloudInit = WireCloudInit(change)
@@ -203,6 +210,10 @@ extension WireGuestRequest {
             if wire.setsAddresses { change.addresses = try wire.addresses.converted { (one) throws(WireError) in try one.model() } }
             change.sharedAddresses = try wire.sharedAddresses.model(WireField.ipAddress)
             if wire.hasIsTrusted { change.isTrusted = wire.isTrusted }
+            if wire.hasSetsOwnAddress { change.setsOwnAddress = wire.setsOwnAddress }
+            if wire.hasIsUnplugged { change.isUnplugged = wire.isUnplugged }
+            if wire.hasVlans { change.vlans = wire.vlans.texts }
+            change.removesGateways = wire.removesGateways
             return .changeInterface(change)
         case .firewall(let wire): return .changeFirewall(try wire.model(WireField.firewallRule))
         case .cloudInit(let wire): return .changeCloudInit(try wire.model())
@@ -219,6 +230,7 @@ extension WireNetwork {
         name = network.name.text
         kind = WireNetworkKind(network.kind)
         changedAt = network.changedAt.number
+        excluded = network.ranges.flatMap(\.excluded).map(\.description)
         if let value = network.mtu { mtu = UInt32(clamping: value) }
         (groups, isForEveryone) = (network.groups.map(\.number), network.isForEveryone)
         (ranges, gateways) = (network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description })
@@ -230,10 +242,13 @@ extension WireNetwork {
         var network = Network(id: NetworkID(id), name: try WireField.networkName(name), kind: try kind.model())
         (network.mtu, network.changedAt) = (hasMtu ? Int(mtu) : nil, LogIndex(changedAt))
         (network.groups, network.isForEveryone) = (groups.map(GroupID.init), isForEveryone)
+        let spans = try excluded.converted(WireField.addressSpan)
         let routers = try gateways.converted(WireField.ipAddress)
         network.ranges = try ranges.converted { (text) throws(WireError) in
             var range = try WireField.range(text)
             range.gateway = routers.first { $0.version == range.version }
+            let addresses = range.addresses
+            range.excluded = spans.filter { $0.addresses.overlaps(addresses) }
             return range
         }
         network.nameServers = try nameServers.converted(WireField.ipAddress)

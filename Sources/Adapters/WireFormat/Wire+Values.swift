@@ -172,6 +172,10 @@ extension WireInterface {
         isRestored = interface.isRestored
         if let tag = interface.vlan { vlan = UInt32(clamping: tag) }
         addresses = interface.settings.addresses.map { WireStaticAddress($0) }
+        parkedAddresses = interface.settings.parkedAddresses.map { WireStaticAddress($0) }
+        setsOwnAddress = interface.settings.setsOwnAddress
+        isUnplugged = interface.settings.isUnplugged
+        vlans = interface.settings.vlans
         (sharedAddresses, isTrusted) = (interface.settings.sharedAddresses.map(\.description), interface.settings.isTrusted)
     }
 
@@ -184,6 +188,10 @@ extension WireInterface {
         interface.settings = InterfaceSettings(
             addresses: try addresses.converted { (wire) throws(WireError) in try wire.model() },
             sharedAddresses: try sharedAddresses.converted(WireField.ipAddress), isTrusted: isTrusted)
+        interface.settings.parkedAddresses = try parkedAddresses.converted { (wire) throws(WireError) in try wire.model() }
+        interface.settings.setsOwnAddress = setsOwnAddress
+        interface.settings.isUnplugged = isUnplugged
+        interface.settings.vlans = vlans
         return interface
     }
 }

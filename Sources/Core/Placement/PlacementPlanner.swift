@@ -104,6 +104,9 @@ package enum PlacementPlanner {
         for interface in requirements.interfaces where !facts.bridges.contains(where: { $0.name == interface.bridge }) {
             return .bridgeMissing(interface.bridge)
         }
+        for interface in requirements.interfaces {
+            for name in interface.settings.vlans where !facts.bridges.contains(where: { $0.name == name }) { return .bridgeMissing(name) }
+        }
         return nil
     }
 

@@ -1,4 +1,5 @@
-/// The values of an interface that the pool keeps beside the vm.cfg. They stay with its MAC address as long as it stays in its network.
+/// The values of an interface that the pool keeps beside the vm.cfg. They stay with its MAC address. Addresses and trust belong to its
+/// network, and end when it moves to another one.
 package struct InterfaceSettings: Hashable, Sendable {
     /// At most one for each IP version, IPv4 first. No other interface of the network has one of them here.
     package var addresses: [StaticAddress] = []
@@ -6,6 +7,14 @@ package struct InterfaceSettings: Hashable, Sendable {
     package var sharedAddresses: [IPAddress] = []
     /// Whether the guest may use any address, answer DHCP and advertise a router.
     package var isTrusted = false
+    /// Whether the guest sets its own address. No range gives it one then, and `addresses` only reserves what the guest has.
+    package var setsOwnAddress = false
+    /// The reserved addresses of such a guest that its present network has refused. The next move tries them again.
+    package var parkedAddresses: [StaticAddress] = []
+    /// Whether no frame passes, in either direction.
+    package var isUnplugged = false
+    /// The names of further networks, whose frames have the tag of their VLAN. Sorted.
+    package var vlans: [String] = []
 
     package init(addresses: [StaticAddress] = [], sharedAddresses: [IPAddress] = [], isTrusted: Bool = false) {
         self.addresses = addresses
@@ -26,6 +35,12 @@ package struct InterfaceChange: Hashable, Sendable {
     package var addresses: [StaticAddress]?
     package var sharedAddresses = ListChange<IPAddress>()
     package var isTrusted: Bool?
+    /// Turning it on releases the former addresses. Turning it off, as an empty `addresses` does too, takes them from the ranges.
+    package var setsOwnAddress: Bool?
+    package var isUnplugged: Bool?
+    package var vlans: [String]?
+    /// Whether the addresses lose their own gateways. That of a range still counts.
+    package var removesGateways = false
 
     package init(of address: UInt64) { self.address = address }
 }
@@ -205,9 +220,10 @@ extension [InterfaceRequirement] {
                 let (now, then) = pair
                 let lost = then.allAddresses.filter { !now.allAddresses.contains($0) }
                 let isUntrusted = then.isTrusted && !now.isTrusted
-                guard !lost.isEmpty || isUntrusted || now.addresses.count > then.addresses.count else { return .empty }
+                let vlans = then.vlans.filter { !now.vlans.contains($0) }
+                guard !lost.isEmpty || isUntrusted || !vlans.isEmpty || now.addresses.count > then.addresses.count else { return .empty }
                 return .interfaceDiffers(
-                    position: "\(position)", addresses: now.addresses.map(\.address), lost: lost, untrusted: isUntrusted)
+                    position: "\(position)", addresses: now.addresses.map(\.address), lost: lost, untrusted: isUntrusted, vlans: vlans)
             })
     }
 }

@@ -23,6 +23,9 @@ package struct InterfaceRequirement: Hashable, Sendable {
         self.rate = rate
         self.address = address
     }
+
+    /// `bridge`, and the networks of its VLANs.
+    package var networks: [String] { [bridge] + settings.vlans }
 }
 
 /// The resources that a virtual machine needs from a server. They are read from its vm.cfg when the machine is created or changed.

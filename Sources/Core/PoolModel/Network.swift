@@ -14,6 +14,9 @@ package enum NetworkLimits {
     /// For one interface.
     package static let sharedAddresses = 8
     package static let seenAddresses = 8
+    package static let carriedVLANs = 32
+    /// The spans that the ranges of one network leave out.
+    package static let exclusions = 64
     /// The interfaces in one report of a server.
     package static let reportedPorts = 512
     /// The number of released addresses that the pool remembers, to give them out last.
@@ -77,6 +80,8 @@ package struct AddressRange: Hashable, Sendable, CustomStringConvertible {
     package let addresses: ClosedRange<IPAddress>
     /// It may be outside the subnet.
     package var gateway: IPAddress?
+    /// These addresses count as outside the range. Sorted; they may overlap.
+    package var excluded: [AddressSpan] = []
 
     /// Reads `10.9.0.0/24`, `10.0.20.50-250/24` or `FIRST-LAST/PREFIX`. Nil unless all addresses can be hosts of one subnet.
     package init?(_ text: String) {
@@ -91,18 +96,39 @@ package struct AddressRange: Hashable, Sendable, CustomStringConvertible {
             addresses = subnet.hosts
             return
         }
-        let beginning = ends[0].prefix(through: ends[0].lastIndex { $0 == "." || $0 == ":" } ?? ends[0].startIndex)
-        guard let last = IPAddress(ends[1]) ?? IPAddress(beginning + ends[1]), first <= last, subnet.hosts.contains(first),
-            subnet.hosts.contains(last)
-        else { return nil }
-        addresses = first...last
+        guard let span = AddressSpan(String(parts[0])), subnet.hosts.contains(first), subnet.hosts.contains(span.addresses.upperBound)
+        else {
+            return nil
+        }
+        addresses = span.addresses
     }
 
     package var version: IPAddress.Version { subnet.first.version }
     /// The number of addresses, up to `Int.max`.
-    package var count: Int { Int(clamping: addresses.upperBound.value - addresses.lowerBound.value + 1) }
+    package var count: Int {
+        var sum: UInt128 = 0
+        for part in parts { sum += part.upperBound.value - part.lowerBound.value + 1 }
+        return Int(clamping: sum)
+    }
 
-    /// Without the gateway.
+    package func contains(_ address: IPAddress) -> Bool {
+        addresses.contains(address) && !excluded.contains { $0.addresses.contains(address) }
+    }
+
+    /// `addresses` without `excluded`. Sorted.
+    package var parts: [ClosedRange<IPAddress>] {
+        var found: [ClosedRange<IPAddress>] = []
+        var next = addresses.lowerBound
+        for gap in excluded.map(\.addresses) where gap.overlaps(addresses) {
+            if next < gap.lowerBound { found.append(next...IPAddress(version, gap.lowerBound.value - 1)) }
+            guard gap.upperBound < addresses.upperBound else { return found }
+            next = max(next, IPAddress(version, gap.upperBound.value + 1))
+        }
+        found.append(next...addresses.upperBound)
+        return found
+    }
+
+    /// Without the gateway and the excluded addresses.
     package var description: String {
         "\(addresses == subnet.hosts ? "\(subnet.first)" : "\(addresses.lowerBound)-\(addresses.upperBound)")/\(subnet.prefixLength)"
     }
@@ -167,6 +193,8 @@ package struct NetworkChange: Hashable, Sendable {
     package var ranges: [AddressRange]?
     /// At most one for each range. An empty list removes the gateways.
     package var gateways: [IPAddress]?
+    /// Replaces all that the ranges leave out.
+    package var excluded: [AddressSpan]?
     package var nameServers: [IPAddress]?
     package var searchDomains: [String]?
     package var firewall = ListChange<FirewallRule>()

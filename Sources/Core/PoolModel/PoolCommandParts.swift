@@ -262,7 +262,7 @@ package struct ConfigurationChange: Hashable, Sendable {
     /// The requirements that were read from the new text.
     package var requirements: MachineRequirements
     /// Whether a domain that runs needs no rebuild, because only the pool uses the changed settings.
-    package let keepsDomain: Bool
+    package var keepsDomain: Bool
     /// The new or changed settings that can reach the server itself. See `MachineDefinition.hostSettings`.
     package let hostSettings: [HostSetting]?
 

@@ -14,8 +14,8 @@ package protocol NetworkPort: Sendable {
     /// Stores the filters of interfaces that a hypervisor is about to attach. An interface that is attached already gets its new filter.
     func prepare(_ ports: [PortFilter]) async throws(NetworkError)
 
-    /// Brings the filters of the attached interfaces up to date, restores missing ones, and forgets all filters that are neither in the
-    /// list nor in use. A call that finds nothing to do is cheap.
+    /// Brings the filters and bridges of the attached interfaces up to date, restores missing filters, and forgets all that are neither in
+    /// the list nor in use. A call that finds nothing to do is cheap.
     ///
     /// - Parameter ports: the interfaces of all machines that are on this server, or on their way to it.
     func watch(_ ports: [PortFilter]) async throws(NetworkError) -> PortSurvey
@@ -71,6 +71,12 @@ package struct PortFilter: Hashable, Sendable {
     package var shared: [IPAddress] = []
     /// The addresses of servers, gateways and ranges. They may overlap.
     package var forbidden: [ClosedRange<IPAddress>] = []
+    /// The addresses of the network's interfaces outside `forbidden`, for each IP version that `own` lacks. There may be thousands.
+    package var taken: [IPAddress.Version: [IPAddress]] = [:]
+    /// Whether no frame passes, in either direction.
+    package var isUnplugged = false
+    /// The filter of the frames with each VLAN tag. They go to its bridge without the tag.
+    package var vlans: [Int: PortFilter] = [:]
     /// Without a rule, all ports are open. The rules may overlap.
     package var firewall: [FirewallRule] = []
 

@@ -177,6 +177,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
             case .bridge(let device), .vlan(_, let device): saved.bridge = device.text
             case .private: break
             }
+            settings.excluded = network.ranges.flatMap(\.excluded).map(\.description)
             settings.mtu = network.mtu
             settings.everyone = network.isForEveryone
             settings.addGroups = network.groups.compactMap(name)

@@ -5,12 +5,12 @@ package import PoolStateMachine
 package struct GuestAddresses: Sendable {
     /// One for each interface in a network with a range.
     package private(set) var notes: [String] = []
-    private var positions: [Int] = []
+    private let hasNetworks: Bool
 
     /// - Parameter networks: the network of each interface.
     package init(of machine: String, in networks: [String], _ state: PoolView) {
+        hasNetworks = state.formatVersion >= NetworkLimits.format
         for (index, network) in networks.enumerated() where state.network(network)?.ranges.isEmpty == false {
-            positions.append(index)
             notes.append(
                 """
                 Network \(network) has an address range. If \(machine) uses an address of that range, its packets are dropped until you \
@@ -22,7 +22,7 @@ package struct GuestAddresses: Sendable {
     /// Returns the requirements of a machine that gets no address from a range.
     package func kept(in requirements: MachineRequirements) -> MachineRequirements {
         var kept = requirements
-        for index in positions { kept.interfaces[index].isRestored = true }
+        for index in kept.interfaces.indices { kept.interfaces[index].settings.setsOwnAddress = hasNetworks }
         return kept
     }
 }

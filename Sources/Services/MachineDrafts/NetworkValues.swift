@@ -60,15 +60,27 @@ package enum NetworkValues {
     }
 
     package static func settings(_ wanted: InterfaceSettingsRequest) throws(APIRefusal) -> InterfaceSettings {
-        InterfaceSettings(
+        var settings = InterfaceSettings(
             addresses: try fixed(wanted.addresses, gateways: wanted.gateways),
             sharedAddresses: ListChange(added: try shared(wanted.sharedAddresses)).applied(to: []), isTrusted: wanted.trusted ?? false)
+        settings.setsOwnAddress = wanted.ownAddress ?? false
+        settings.isUnplugged = wanted.unplugged ?? false
+        settings.vlans = try vlans(wanted.vlans)
+        return settings
+    }
+
+    private static func vlans(_ texts: [String]?) throws(APIRefusal) -> [String] {
+        try list(texts, "VLAN network", most: NetworkLimits.carriedVLANs, expected: "the name of a network") { NetworkName($0)?.text }
     }
 
     package static func change(_ wanted: ChangeInterfaceRequest, of address: UInt64) throws(APIRefusal) -> InterfaceChange {
         var change = InterfaceChange(of: address)
         let addresses = try fixed(wanted.addresses, gateways: wanted.gateways)
         (change.addresses, change.isTrusted) = (wanted.addresses == nil ? nil : addresses, wanted.trusted)
+        change.removesGateways = wanted.gateways?.isEmpty == true
+        change.setsOwnAddress = wanted.ownAddress
+        change.isUnplugged = wanted.unplugged
+        if wanted.vlans != nil { change.vlans = try vlans(wanted.vlans) }
         change.sharedAddresses = try Self.change(adding: try shared(wanted.addSharedAddresses), try shared(wanted.removeSharedAddresses))
         return change
     }
@@ -92,6 +104,12 @@ package enum NetworkValues {
         (change.mtu, change.isForEveryone) = (wanted.mtu, wanted.everyone)
         change.groups = try Self.change(
             adding: try References.groups(wanted.addGroups ?? []), try References.groups(wanted.removeGroups ?? []))
+        if wanted.excluded != nil {
+            let expected = "an address such as 10.0.20.60, or several such as 10.0.20.60-69"
+            change.excluded = try list(wanted.excluded, "excluded address", most: NetworkLimits.exclusions, expected: expected) {
+                AddressSpan($0)
+            }
+        }
         if wanted.ranges != nil {
             let expected = "a whole subnet such as 10.9.0.0/24, or a part of one such as 10.0.20.50-250/24"
             change.ranges = try list(wanted.ranges, "range", most: 2, expected: expected) { AddressRange($0) }

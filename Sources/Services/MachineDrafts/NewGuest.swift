@@ -11,6 +11,9 @@ package struct NewGuest: Sendable {
     /// Sentences about the result, for the operator.
     package private(set) var notes: [String] = []
     private var interfaces: [InterfaceSettings]
+    private let requested: [InterfaceSettingsRequest]
+    /// The interfaces of the original of a copy. The copy may have fewer.
+    private var copied: [InterfaceSettings] = []
     private var firewall: [FirewallRule]
     private let change: CloudInitChange?
     private let isWithoutCloudInit: Bool
@@ -22,6 +25,7 @@ package struct NewGuest: Sendable {
         throws(APIRefusal)
     {
         try RequestValues.check(interfaces?.count ?? 0, "A virtual machine can have", 0...PoolLimits.interfaces, "network interfaces")
+        requested = interfaces ?? []
         self.interfaces = try (interfaces ?? []).map(NetworkValues.settings)
         self.firewall = ListChange(added: try NetworkValues.rules(firewall)).applied(to: [])
         change = try cloudInit.map { (wanted) throws(APIRefusal) in try NetworkValues.change(wanted) }
@@ -34,7 +38,8 @@ package struct NewGuest: Sendable {
 
     /// The settings that a backup or a repository has kept. Those of a copy come from `MachineSpec.forCopy`.
     package init(_ saved: SavedGuest?, for name: VirtualMachineName, isCopy: Bool, _ state: PoolView) throws(APIRefusal) {
-        try self.init(interfaces: saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
+        try self.init(interfaces: isCopy ? nil : saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
+        if isCopy { copied = try (saved?.interfaces ?? []).map(NetworkValues.settings) }
         cloudInit = change.map(CloudInit(for: name).changed)
         isRestored = !isCopy && state.formatVersion >= NetworkLimits.format
         if saved?.lacksUserData == true { notes.append("The machine's user data is left out, because a repository keeps no secrets.") }
@@ -45,8 +50,9 @@ package struct NewGuest: Sendable {
 
     /// Puts the settings of a template, or of the original of a clone, below those of the request.
     package mutating func inherit(from spec: MachineSpec) throws(APIRefusal) {
-        let base = try NewGuest(interfaces: nil, firewall: spec.guest?.firewall, cloudInit: spec.guest?.cloudInit)
+        let base = try NewGuest(interfaces: spec.guest?.interfaces, firewall: spec.guest?.firewall, cloudInit: spec.guest?.cloudInit)
         firewall = ListChange(added: firewall).applied(to: base.firewall)
+        copied = base.interfaces
         inherited = base.change
     }
 
@@ -106,6 +112,14 @@ package struct NewGuest: Sendable {
                 remedy: "Add a network, or omit the addresses.")
         }
         for (index, settings) in interfaces.enumerated() { requirements.interfaces[index].settings = settings }
+        for (index, original) in copied.prefix(count).enumerated() {
+            let wanted = requested.dropFirst(index).first
+            var settings = requirements.interfaces[index].settings
+            settings.setsOwnAddress = wanted?.ownAddress ?? (original.setsOwnAddress && settings.addresses.isEmpty)
+            settings.isUnplugged = wanted?.unplugged ?? original.isUnplugged
+            if wanted?.vlans == nil { settings.vlans = original.vlans }
+            requirements.interfaces[index].settings = settings
+        }
         for index in 0..<count { requirements.interfaces[index].isRestored = isRestored }
     }
 

@@ -176,6 +176,9 @@ package struct ReturnReview {
             guard !present.contains(where: { $0.address == interface.address && $0.bridge == bridge }) else { continue }
             let place = Self.quoted(bridge)
             if interface.settings.isTrusted { settings.append(("a trusted interface in \(place)", "trusted \(bridge)")) }
+            for vlan in interface.settings.vlans where interface.settings.isTrusted {
+                settings.append(("a trusted interface in \(Self.quoted(vlan))", "trusted \(vlan)"))
+            }
             for address in interface.settings.allAddresses where Self.needsAdministrator(address, in: network) {
                 settings.append(("the address \(address) in \(place)", "address \(address) \(bridge)"))
             }
@@ -185,7 +188,7 @@ package struct ReturnReview {
     private static func needsAdministrator(_ address: IPAddress, in network: Network?) -> Bool {
         if address.isLinkLocal || network?.nameServers.contains(address) == true { return true }
         guard let range = network?.range(of: address.version) else { return false }
-        return !range.addresses.contains(address) || range.gateway == address
+        return !range.contains(address) || range.gateway == address
     }
 
     /// The text is hostile, and goes to a terminal.

@@ -7,6 +7,7 @@ struct GuestPlan {
     private let state: PoolState
     /// By `bridge`.
     private var forbidden: [String: [ClosedRange<IPAddress>]] = [:]
+    private var taken: [String: [IPAddress.Version: [IPAddress]]] = [:]
 
     init(_ state: PoolState) { self.state = state }
 
@@ -20,9 +21,22 @@ struct GuestPlan {
         filter.firewall = ListChange(added: machine.firewall).applied(to: network?.firewall ?? [])
         if forbidden[interface.bridge] == nil {
             let reserved = ReservedAddresses(in: network, state)
-            forbidden[interface.bridge] = (reserved.servers + reserved.services).map { $0...$0 } + (network?.ranges.map(\.addresses) ?? [])
+            let held = state.addresses(outsideRangesOf: interface.bridge)
+            // A guest with a fixed address still chooses its link-local one.
+            let single: [IPAddress] = reserved.servers + reserved.services + held.filter(\.isLinkLocal)
+            let ranges: [ClosedRange<IPAddress>] = network?.ranges.flatMap(\.parts) ?? []
+            forbidden[interface.bridge] = single.map { $0...$0 } + ranges
+            taken[interface.bridge] = Dictionary(grouping: held, by: \.version)
         }
         filter.forbidden = forbidden[interface.bridge] ?? []
+        if !filter.isTrusted { filter.taken = (taken[interface.bridge] ?? [:]).filter { interface.settings.address(of: $0.key) == nil } }
+        filter.isUnplugged = interface.settings.isUnplugged
+        for name in interface.settings.vlans {
+            guard let tag = state.networks[name]?.vlan else { continue }
+            var carried = InterfaceRequirement(bridge: name, rate: interface.rate, address: address)
+            carried.settings.isTrusted = interface.settings.isTrusted
+            filter.vlans[tag] = self.filter(of: carried, machine)
+        }
         return filter
     }
 
@@ -35,6 +49,8 @@ struct GuestPlan {
         seed.interfaces = machine.requirements.interfaces.compactMap { interface in
             guard let address = interface.address else { return nil }
             let network = state.networks[interface.bridge]
+            // cloud-init would replace the guest's own settings by DHCP.
+            if interface.settings.setsOwnAddress, interface.settings.addresses.isEmpty { return nil }
             var planned = Seed.Interface(address: address)
             planned.addresses = interface.settings.addresses.map { $0.routed(in: network) }
             // A network with only an IPv6 range has no IPv4.

@@ -77,6 +77,8 @@ package final class NetworkedHypervisor: HypervisorPort {
         /// By MAC address.
         var ports: [UInt64: (filter: PortFilter, network: Network?)] = [:]
         var seed: Seed?
+        /// The networks that each interface carries with a tag.
+        var vlans: [UInt64: [Network]] = [:]
 
         /// Nil in a pool that has no networks yet, because nobody could trust a router there.
         init?(_ machine: VirtualMachine?, _ state: PoolState) {
@@ -84,6 +86,7 @@ package final class NetworkedHypervisor: HypervisorPort {
             guard let machine else { return }
             var plan = GuestPlan(state)
             for interface in machine.reserved.interfaces {
+                vlans[interface.address ?? 0] = interface.settings.vlans.compactMap { state.networks[$0] }
                 if let filter = plan.filter(of: interface, machine) { ports[filter.address] = (filter, state.networks[interface.bridge]) }
             }
             seed = plan.seed(of: machine)
@@ -151,6 +154,7 @@ package final class NetworkedHypervisor: HypervisorPort {
             if !interfaces[index].isOnOpenVSwitch { interfaces[index].vlan = nil }
             interfaces[index].mtu = interfaces[index].mtu ?? network?.mtu
             guard !interfaces[index].isCustom else { continue }
+            for vlan in guest.vlans[filter.address] ?? [] { _ = try await keeper.bridge(of: vlan) }
             interfaces[index].script = host.script
             filters.append(filter)
         }

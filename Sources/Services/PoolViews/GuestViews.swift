@@ -112,6 +112,9 @@ extension MachineInterfaceDocument {
         seenAddresses = port.seen.map(\.description)
         networkFirewall = (network?.firewall ?? []).map(\.description)
         dropped = isRunning ? port.dropped.map(\.rawValue) : []
+        if interface.settings.setsOwnAddress { ownAddress = true }
+        if interface.settings.isUnplugged, !isCustom { unplugged = true }
+        if !interface.settings.vlans.isEmpty, !isCustom { vlans = interface.settings.vlans }
         let isOpen = isCustom || isRunning && !port.isFiltered || state.formatVersion < NetworkLimits.format
         filter = isOpen ? "unprotected" : interface.settings.isTrusted ? "trusted" : "protected"
     }

@@ -8,8 +8,12 @@ struct RandomNetworks {
     private static let machines = 5
 
     private var random: SplitMix64
+    private var cables: RandomCables
 
-    init(seed: UInt64) { random = SplitMix64(seed: seed ^ 0x6E65_7477_6F72) }
+    init(seed: UInt64) {
+        random = SplitMix64(seed: seed ^ 0x6E65_7477_6F72)
+        cables = RandomCables(seed: seed)
+    }
 
     /// A command for the given share of all calls.
     mutating func next(_ millionths: Int, in state: PoolState) -> PoolCommand? {
@@ -19,6 +23,7 @@ struct RandomNetworks {
         guard state.networks[Self.bridge] != nil, !random.happens(50_000) else {
             var change = NetworkChange()
             change.ranges = [AddressRange("10.7.0.\(1 + random.below(3))-\(6 + random.below(3))/24")].compactMap(\.self)
+            change.excluded = cables.exclusions()
             return .network(random.happens(100_000) ? .delete(network) : .change(network, change))
         }
         guard let machine = state.machine(named: name) else {
@@ -36,6 +41,7 @@ struct RandomNetworks {
             var change = InterfaceChange(of: random.choice(machine.requirements.interfaces)?.address ?? 0)
             change.addresses = random.happens(300_000) ? [] : [StaticAddress(address())]
             change.sharedAddresses = ListChange(clears: true, added: random.happens(300_000) ? [address()] : [])
+            if let other = cables.next(for: machine, in: state) { return other }
             return .machine(.numbered(machine.id), .guest(.changeInterface(change)))
         }
     }

@@ -60,7 +60,7 @@ function ChangeDialog({ machine, entry, position, onClose }) {
   const isAdministrator = mayAct(useSession(), "administrator");
   const { value, problem } = useNetworks();
   const network = value?.find(({ name }) => name === entry.bridge);
-  const { addresses = [], gateways = [], sharedAddresses = [] } = entry;
+  const { addresses = [], gateways = [], sharedAddresses = [], vlans = [], ownAddress = false, unplugged = false } = entry;
   const wasTrusted = entry.filter === "trusted";
   const submit = (/** @type {Form} */ form) => {
     const [own, routers, shared] = ["address", "gateway", "shared"].map((name) => listOf(form.get(name)));
@@ -74,12 +74,16 @@ function ChangeDialog({ machine, entry, position, onClose }) {
       addSharedAddresses: without(shared, sharedAddresses),
       removeSharedAddresses: without(sharedAddresses, shared),
       trusted: isAdministrator && form.has("trusted") !== wasTrusted ? !wasTrusted : undefined,
+      ownAddress: isChanged || form.has("own") !== ownAddress ? form.has("own") : undefined,
+      unplugged: form.has("unplugged") === unplugged ? undefined : !unplugged,
+      vlans: String(listOf(form.get("vlans"))) === String(vlans) ? undefined : listOf(form.get("vlans")),
     };
     return change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`, { body }));
   };
   // A guest with DHCP loses its traffic when its interface gets an address. So that needs a choice of its own.
-  const isOlderThanRange = !addresses.length && Boolean(network?.ranges.length);
-  const address = { value: addresses.join(", "), "data-focus": true, ...(isOlderThanRange && { help: "Empty: no fixed address." }) };
+  const isOlderThanRange = !ownAddress && !addresses.length && Boolean(network?.ranges.length);
+  const staysEmpty = isOlderThanRange || ownAddress;
+  const address = { value: addresses.join(", "), "data-focus": true, ...(staysEmpty && { help: "Empty: no fixed address." }) };
   const bind = (/** @type {string} */ name) => ({ name, ...(name === "address" ? address : { value: gateways.join(", ") }) });
   return html`
     <${FormDialog}
@@ -97,6 +101,9 @@ function ChangeDialog({ machine, entry, position, onClose }) {
         value=${sharedAddresses.join(", ")}
         help="The guest may use these too, for example for a failover between two machines."
       />
+      <${Field} label="Tagged VLANs" name="vlans" value=${vlans.join(", ")} help="The names of further networks, for a firewall guest." />
+      <${Check} name="own" label="The guest sets its own address" help="The interface releases those of the pool." checked=${ownAddress} />
+      <${Check} name="unplugged" label="Unplugged" help="No frame passes, in either direction." checked=${unplugged} />
       ${isAdministrator && html`<${Trusted} checked=${wasTrusted} />`}
     <//>
   `;
@@ -106,9 +113,7 @@ function ChangeDialog({ machine, entry, position, onClose }) {
 function MoveDialog({ machine, entry, position, onClose }) {
   const { value, problem } = useNetworks();
   const networks = usable(value, useSession(), machine.group).filter(({ name }) => name !== entry.bridge);
-  const obstacle = isPlaced(machine)
-    ? "The machine must be off for this. You can also detach the interface and attach another one, but that has a new MAC address."
-    : value && !networks.length && `${machine.name} may use no other network.`;
+  const obstacle = value && !networks.length && `${machine.name} may use no other network.`;
   const submit = (/** @type {Form} */ form) => {
     const body = { network: form.get("network") };
     return change(machine, "Move", () => request("PATCH", `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`, { body }));
@@ -121,7 +126,9 @@ function MoveDialog({ machine, entry, position, onClose }) {
       onClose=${onClose}
       onSubmit=${submit}>
       ${obstacle ? html`<${Notes} notes=${[obstacle]} />` : html`
-        <p>The interface leaves ${entry.bridge}, and keeps its MAC address. It gets its IP addresses as a new interface does.</p>
+        <p>The interface leaves ${entry.bridge}, and keeps its MAC address.</p>
+        ${!entry.ownAddress && html`<p>It gets its IP addresses as a new interface does.</p>`}
+        ${isPlaced(machine) && html`<p>The running guest does not notice the move. Renew its address, or reboot it.</p>`}
         <${Field} label="Network" name="network" required options=${[["", "Choose one"], ...networks.map(networkOption)]} data-focus />
       `}
       <${ProblemBox} problem=${problem} />
@@ -130,10 +137,13 @@ function MoveDialog({ machine, entry, position, onClose }) {
 }
 
 /** @param {Partial<API.MachineInterface>} entry */
-const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac }) => [
+const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac, ownAddress, unplugged, vlans }) => [
+  unplugged && "Unplugged",
   addresses?.length && `${addresses.join(", ")}${gateways?.length ? `, gateway ${gateways.join(", ")}` : ""}`,
   sharedAddresses?.length && `Shared: ${sharedAddresses.join(", ")}`,
   seenAddresses?.length && `Seen: ${seenAddresses.join(", ")}`,
+  ownAddress && "The guest sets its own address",
+  vlans?.length && `Tagged: ${vlans.join(", ")}`,
   mac,
 ].filter(Boolean);
 

@@ -17,6 +17,7 @@ const KINDS = [
  */
 const listsOf = (network) => ({
   groups: network?.groups ?? [],
+  excluded: network?.ranges.flatMap(({ excluded }) => excluded ?? []) ?? [],
   ranges: network?.ranges.map(({ range }) => range) ?? [],
   gateways: network?.ranges.flatMap(({ gateway }) => gateway ?? []) ?? [],
   nameServers: network?.nameServers ?? [],
@@ -39,6 +40,7 @@ function changesOf(form, network) {
     removeGroups: without(former.groups, typed("groups")),
     everyone: form.has("everyone") === Boolean(network?.everyone) ? undefined : form.has("everyone"),
     ranges: changed("ranges"),
+    excluded: changed("excluded"),
     // A range in another subnet would lose the gateway that the form still shows.
     gateways: changed("ranges") ? typed("gateways") : changed("gateways"),
     nameServers: changed("nameServers"),
@@ -94,6 +96,7 @@ export function NetworkDialog({ network: shown, bridges = [], onDone, onClose })
           ? "One for IPv4 and one for IPv6. Present interfaces keep their addresses. A guest with DHCP in a new range loses its traffic."
           : "The pool gives out these addresses. One range for IPv4 and one for IPv6. Empty: guests use DHCP."}
       />
+      <${Field} label="Left out" ...${list("excluded")} placeholder="10.0.20.60-69" help="The pool does not give out these addresses." />
       <div class="pair">
         <${Field} label="Gateways" ...${list("gateways")} help="One for each range." />
         <${Field} label="DNS servers" ...${list("nameServers")} />

@@ -190,6 +190,7 @@ export function NetworkScreen({ name }) {
           ["Kind", kindOf(network)],
           ["Access", usersOf(network)],
           ["Addresses", ranges.length ? ranges : "No range"],
+          ["Left out", network.ranges.flatMap(({ excluded }) => excluded ?? []).join(", ")],
           ["Gateways", network.ranges.flatMap(({ gateway }) => gateway ?? []).join(", ")],
           ["DNS servers", network.nameServers.join(", ")],
           ["Search domains", network.searchDomains.join(", ")],

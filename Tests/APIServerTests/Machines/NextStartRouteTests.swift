@@ -200,7 +200,7 @@ struct NextStartRouteTests {
         #expect(guess.status == 403)
     }
 
-    @Test("an interface moves to another network only while the machine is off, and keeps its MAC address")
+    @Test("an interface moves to a network that its server lacks only while the machine is off, and keeps its MAC address")
     func movesInterface() async throws {
         let (path, before) = ("/v1/vms/web01/interfaces/0", try await machine().requirements.interfaces)
         #expect(try await scene.send("PATCH", path, #"{"network": "xenbr1"}"#).status == 409)

@@ -108,6 +108,25 @@ import Testing
         #expect(left.addresses == ["10.0.20.51"] && left.notes == nil)
     }
 
+    @Test("a clone and a backup keep the own address, the cable and the VLANs")
+    func copiesCables() async throws {
+        let settings = #""interfaces": [{"ownAddress": true, "unplugged": true, "vlans": ["shop"]}]"#
+        try await storage.end(try await storage.createMachine(#"{"name": "a", "template": "base", \#(settings)}"#).task)
+
+        _ = try await scene.send("POST", "/v1/vms/a/clone", #"{"name": "b"}"#)
+
+        let clone = try await machine("b")
+        let kept = clone.requirements.interfaces[0].settings
+        let saved = try #require(SavedGuest(clone)?.interfaces.first)
+        #expect(kept.setsOwnAddress && kept.isUnplugged && kept.vlans == ["shop"])
+        #expect(try NetworkValues.settings(saved) == kept)
+    }
+
+    @Test("a template gets no unknown network", arguments: ["admin", "ulla"])
+    func refusesTemplateNetwork(account: String) async throws {
+        #expect(try await scene.send("PATCH", "/v1/templates/base", #"{"networks": ["shopp"]}"#, as: account).status == 404)
+    }
+
     @Test("user data is in no answer, no event and no history")
     func keepsUserDataSecret() async throws {
         let first = await scene.gateway.state.appliedIndex

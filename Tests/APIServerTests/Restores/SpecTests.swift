@@ -49,7 +49,8 @@ struct SpecTests {
             {"name": "db", "memoryMiB": 64, "disks": [{"sizeMiB": 8}, {"sizeMiB": 8}], "repository": "main", "networks": ["xenbr0"],
             "group": "shop", "preferredServers": ["beta"], "autostart": false, "startOrder": 2, "startDelaySeconds": 7, "protect": "off",
             "tags": ["env=a\u{2028}b"], "firewall": ["tcp:22"],
-            "interfaces": [{"addresses": ["10.0.9.5/24"], "gateways": ["10.0.9.1"], "sharedAddresses": ["10.0.9.6"], "trusted": true}],
+            "interfaces": [{"addresses": ["10.0.9.5/24"], "gateways": ["10.0.9.1"], "sharedAddresses": ["10.0.9.6"], "trusted": true,
+            "ownAddress": true, "unplugged": true}],
             "cloudInit": {"hostName": "h", "user": "anna", "keys": ["\(NetworkRouteTests.key)"], "nameServers": ["10.0.9.2"],
             "searchDomains": ["example.org"], "networkConfig": "version: 2 #!secret", "userData": "#!secret"}}
             """
@@ -133,7 +134,10 @@ struct SpecTests {
         guard exceptions.isEmpty else { return }
         expectWhole(db.autostart, returned.autostart, blank: AutostartSettings())
         expectWhole(try #require(db.cloudInit), try #require(returned.cloudInit), blank: CloudInit(for: db.name))
-        expectWhole(db.requirements.interfaces[0].settings, returned.requirements.interfaces[0].settings, blank: InterfaceSettings())
+        // `NetworkRouteTests` has the VLANs. A parked address is no setting.
+        expectWhole(
+            db.requirements.interfaces[0].settings, returned.requirements.interfaces[0].settings, blank: InterfaceSettings(),
+            except: "vlans parkedAddresses")
     }
 
     @Test("a machine comes back whole from its backup")
@@ -296,6 +300,7 @@ struct SpecTests {
         let network = """
             {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"mtu": 1400, "everyone": true, "addGroups": ["shop"],
             "searchDomains": ["example.org"],
+            "excluded": ["10.0.20.60-69"],
             "ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "nameServers": ["10.0.20.2"], "firewall": {"add": ["tcp:80"]}}}
             """
         _ = try await old.scene.send("POST", "/v1/networks", network)

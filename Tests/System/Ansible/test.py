@@ -107,7 +107,7 @@ class ModuleTests(unittest.TestCase):
             first, memory="1G", vcpus=2, disks=["1G", "32M"], networks=["shop", "inner"], addresses=["10.0.20.201/24"], user="anna",
             dns=["FD00:0::1"], firewall=["udp:53", "tcp:443"], tags=dict(role="-db", old=None), autostart=False, protect="off",
             preferred_servers=["alpha"], gateways=["10.0.20.1"], hostname="one.example.org", search_domains=["example.org"],
-            network_config="version: 2 # hunter3")
+            network_config="version: 2 # hunter3", own_address=True, unplugged=True)
         same_size = dict(user_data="#!/bin/sh\necho hunter2\n", network_config="version: 2 # hunter4")
         empty = dict(ssh_keys=[], dns=[], firewall=[], user_data="", network_config="", search_domains=[], preferred_servers=[])
 

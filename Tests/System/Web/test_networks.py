@@ -187,8 +187,10 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
 
     page.get_by_role("button", name="Change interface 1").click()
     page.get_by_label("Trusted").check()
+    page.get_by_label("Unplugged").check()
     answer(page, "Save", {"Address": "10.0.31.21", "Shared addresses": "10.0.31.99"})
     expect(row).to_contain_text("Trusted")
+    expect(row).to_contain_text("Unplugged")
     expect(row).to_contain_text("10.0.31.21/24")
     expect(row).to_contain_text("Shared: 10.0.31.99")
 
@@ -210,9 +212,7 @@ def test_an_interface_moves_to_another_network(tab, pool, flask):
     page = screen.open(f"vms/{flask}?tab=devices")
     page.get_by_role("button", name="Move interface 0").click()
     dialog = page.get_by_role("dialog")
-    expect(dialog).to_contain_text("must be off")
-    expect(dialog.get_by_role("button", name="Move")).to_be_disabled()
-    pool.run("vm", "stop", flask, "--force")
+    expect(dialog).to_contain_text("running guest")
     dialog.get_by_label("Network", exact=True).select_option("lab")
     answer(page, "Move")
     expect(card(page, "Network")).to_contain_text("10.0.31.")

@@ -55,6 +55,17 @@ struct DeviceReview {
             seenBy: state.visibility(of: principal))
     }
 
+    /// Checks the networks that the present interfaces of a domain get. No server may be building a domain from the former ones.
+    func checkNewNetworks(of id: VirtualMachineID, needing needs: MachineRequirements) throws(Refused) {
+        let machine = try OperationReview(state).machine(id, for: .changeDevices)
+        guard machine.nextStart?.devices == nil else { throw Refused(.machineStateForbids, .savedDevicesExist(vm: machine.name)) }
+        guard state.formatVersion >= NetworkLimits.format else {
+            throw Refused(.machineStateForbids, .changeNeedsPowerOff(vm: machine.name, status: machine.status))
+        }
+        let changed = needs.interfaces.filter { !machine.requirements.interfaces.contains($0) }
+        try checkRoom(.attachInterface, for: needs, newInterfaces: changed, machine, seenBy: state.visibility(of: principal))
+    }
+
     /// Checks the devices of a saved change. Everybody who sees the machine reads the refusal.
     func checkRoom(for needs: MachineRequirements, _ machine: VirtualMachine) throws(Refused) {
         let readers = state.visibility(beside: machine)

@@ -139,17 +139,25 @@ struct MachineReview {
     /// Refuses a new configuration that the domain or the saved memory of a machine does not fit.
     ///
     /// - Parameter interfaces: those of the new configuration, with their addresses.
-    static func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement])
+    func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement])
         throws(Refused)
     {
         try machine.requireDevicesAtRest(before: nil)
         guard machine.placement != nil || machine.savedState != nil else { return }
         var kept = change.requirements
         kept.interfaces = interfaces
+        // The server moves a port to another bridge without the hypervisor.
+        for (index, former) in zip(interfaces.indices, machine.requirements.interfaces) {
+            kept.interfaces[index].bridge = former.bridge
+            kept.interfaces[index].settings = former.settings
+        }
         kept.endActions = machine.requirements.endActions
         guard change.keepsDomain, kept == machine.requirements else {
             throw Refused(.machineStateForbids, .changeNeedsPowerOff(vm: machine.name, status: machine.status))
         }
+        guard interfaces != machine.requirements.interfaces else { return }
+        kept.interfaces = interfaces
+        try DeviceReview(state).checkNewNetworks(of: machine.id, needing: kept)
     }
 
     // MARK: MAC addresses

@@ -37,16 +37,19 @@ enum GuestCommands {
         let former = machine.requirements.interfaces[index]
         let settings = try InterfaceReview(of: machine, state).settings(of: former, after: change)
         machine.requirements.interfaces[index].settings = settings
+        if machine.placement != nil, !settings.vlans.allSatisfy(former.settings.vlans.contains) {
+            try DeviceReview(state).checkNewNetworks(of: machine.id, needing: machine.requirements)
+        }
         if settings.addresses != former.settings.addresses { machine.ports.removeAll { $0.address == change.address } }
         return .interfaceWasSet(
             vm: machine.name, mac: mac, addresses: settings.addresses.map(\.description), shared: settings.sharedAddresses,
-            trusted: settings.isTrusted)
+            trusted: settings.isTrusted, own: settings.setsOwnAddress, vlans: settings.vlans, unplugged: settings.isUnplugged)
     }
 
     /// Refuses to give a machine to a group that may not use its networks. A manager may do that.
     static func requireNetworks(of machine: VirtualMachine, _ state: PoolState) throws(Refused) {
         guard state.formatVersion >= NetworkLimits.format, state.role(of: state.context.principal) == .user else { return }
-        for interface in machine.reserved.interfaces { try InterfaceReview(of: machine, state).requireAccess(to: interface.bridge) }
+        for name in machine.reserved.interfaces.flatMap(\.networks) { try InterfaceReview(of: machine, state).requireAccess(to: name) }
         try InterfaceReview(of: machine, state).requireShares()
     }
 

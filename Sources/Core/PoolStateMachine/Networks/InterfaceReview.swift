@@ -49,7 +49,16 @@ struct InterfaceReview {
         // Chosen addresses come first, so that a range does not give one of them away.
         for index in new {
             let wanted = result[index]
-            result[index].settings = wanted.isRestored ? remainder(of: wanted) : try checked(wanted, insteadOf: InterfaceSettings())
+            let former = known.first { $0.address == wanted.address }?.settings
+            if wanted.isRestored {
+                result[index].settings = remainder(of: wanted)
+                // A rollback must not end a quarantine.
+                if former?.isUnplugged == true { result[index].settings.isUnplugged = true }
+            } else if let former {
+                result[index].settings = try moved(wanted, from: former)
+            } else {
+                result[index].settings = try checked(wanted, insteadOf: InterfaceSettings())
+            }
             done.append(result[index])
         }
         for index in new {
@@ -60,10 +69,33 @@ struct InterfaceReview {
         return result
     }
 
+    /// Returns the settings that an interface takes along to another network. A guest that sets its own address still has it there.
+    private func moved(_ interface: InterfaceRequirement, from former: InterfaceSettings) throws(Refused) -> InterfaceSettings {
+        let own = former.setsOwnAddress ? former.addresses + former.parkedAddresses : []
+        var wanted = interface
+        wanted.isRestored = true
+        wanted.settings = InterfaceSettings(addresses: own)
+        var settings = remainder(of: wanted)
+        let parked = own.filter { settings.address(of: $0.address.version) == nil }
+        settings.parkedAddresses = parked
+        settings.setsOwnAddress = former.setsOwnAddress
+        settings.isUnplugged = former.isUnplugged
+        settings.vlans = former.vlans
+        try requireFit(of: settings.vlans, beside: interface.bridge)
+        return settings
+    }
+
     /// Returns those settings of a restored interface that pass the checks.
     private func remainder(of wanted: InterfaceRequirement) -> InterfaceSettings {
         var kept = wanted
         kept.settings = InterfaceSettings(isTrusted: wanted.settings.isTrusted && isAdministrator)
+        kept.settings.setsOwnAddress = wanted.settings.setsOwnAddress
+        kept.settings.isUnplugged = wanted.settings.isUnplugged
+        for name in wanted.settings.vlans {
+            var tried = kept
+            tried.settings.vlans.append(name)
+            do { kept.settings = try checked(tried, insteadOf: kept.settings) } catch { continue }
+        }
         let parts =
             wanted.settings.addresses.map { InterfaceSettings(addresses: [$0]) }
             + wanted.settings.sharedAddresses.map { InterfaceSettings(sharedAddresses: [$0]) }
@@ -80,11 +112,18 @@ struct InterfaceReview {
     consuming func settings(of former: InterfaceRequirement, after change: InterfaceChange) throws(Refused) -> InterfaceSettings {
         done = known.filter { $0.address != former.address }
         var interface = former
-        if let wanted = change.addresses {
+        let isAutomatic = change.addresses?.isEmpty == true
+        let isOwn = change.setsOwnAddress ?? (former.settings.setsOwnAddress && !isAutomatic)
+        let isSwitched = isOwn != former.settings.setsOwnAddress
+        interface.settings.setsOwnAddress = isOwn
+        if isSwitched || change.addresses != nil { interface.settings.parkedAddresses = [] }
+        if isOwn, isSwitched || isAutomatic {
+            interface.settings.addresses = change.addresses ?? []
+        } else if let wanted = change.addresses {
             let ranges = state.networks[former.bridge]?.ranges ?? []
             let kept = former.settings.addresses.filter { own in
                 wanted.isEmpty
-                    ? ranges.contains { $0.addresses.contains(own.address) && $0.subnet == own.subnet }
+                    ? ranges.contains { $0.contains(own.address) && $0.subnet == own.subnet }
                     : !wanted.contains { $0.address.version == own.address.version }
             }
             interface.settings.addresses = kept + wanted
@@ -94,8 +133,11 @@ struct InterfaceReview {
         }
         interface.settings.sharedAddresses = change.sharedAddresses.applied(to: former.settings.sharedAddresses)
         interface.settings.isTrusted = change.isTrusted ?? former.settings.isTrusted
+        interface.settings.isUnplugged = change.isUnplugged ?? former.settings.isUnplugged
+        interface.settings.vlans = change.vlans ?? former.settings.vlans
         interface.settings = try checked(interface, insteadOf: former.settings)
-        return change.addresses?.isEmpty == true ? try filled(interface) : interface.settings
+        for index in interface.settings.addresses.indices where change.removesGateways { interface.settings.addresses[index].gateway = nil }
+        return isAutomatic || isSwitched ? try filled(interface) : interface.settings
     }
 
     /// Refuses a network that the machine's group may not use. The refusal is the same as for a network that does not exist.
@@ -124,6 +166,34 @@ struct InterfaceReview {
         return resolved
     }
 
+    // MARK: Carried VLANs
+
+    private func vlans(of interface: InterfaceRequirement, insteadOf former: [String]) throws(Refused) -> [String] {
+        let all = Set(interface.settings.vlans).sorted()
+        let added = all.filter { !former.contains($0) }
+        guard !added.isEmpty else { return all }
+        guard all.count <= NetworkLimits.carriedVLANs else {
+            throw Refused(.invalidValue, .tooManyVLANs(limit: NetworkLimits.carriedVLANs))
+        }
+        for name in added { try requireAccess(to: name) }
+        guard isAdministrator || !interface.settings.isTrusted else { throw Refused(.administratorNeeded, .trustedVLANNeedsAdministrator) }
+        try requireFit(of: all, beside: interface.bridge)
+        return all
+    }
+
+    private func requireFit(of carried: [String], beside bridge: String) throws(Refused) {
+        var tags: Set<Int> = []
+        for name in carried {
+            guard let network = state.networks[name], let tag = network.vlan else {
+                throw Refused(.invalidValue, .networkIsNoVLAN(network: name))
+            }
+            guard name != bridge, tags.insert(tag).inserted else { throw Refused(.invalidValue, .vlanCarriedTwice(vlan: tag)) }
+            if let limit = state.networks[bridge]?.mtu, let mtu = network.mtu, mtu > limit {
+                throw Refused(.invalidValue, .vlanExceedsMTU(network: name, other: bridge))
+            }
+        }
+    }
+
     // MARK: Chosen addresses
 
     private func checked(_ interface: InterfaceRequirement, insteadOf former: InterfaceSettings) throws(Refused) -> InterfaceSettings {
@@ -131,6 +201,8 @@ struct InterfaceReview {
         guard isAdministrator || former.isTrusted || !settings.isTrusted else {
             throw Refused(.administratorNeeded, .trustNeedsAdministrator)
         }
+        settings.vlans = try vlans(of: interface, insteadOf: former.vlans)
+        if former.parkedAddresses.isEmpty { settings.parkedAddresses = [] }
         guard settings.sharedAddresses.count <= NetworkLimits.sharedAddresses else {
             throw Refused(.invalidValue, .tooManySharedAddresses(limit: NetworkLimits.sharedAddresses))
         }
@@ -145,7 +217,7 @@ struct InterfaceReview {
         }
         let added = settings.allAddresses.filter { !former.allAddresses.contains($0) }
         guard let network = state.networks[interface.bridge] else { return settings }
-        for range in network.ranges { try requireShare(of: range, in: network, adding: added.count(where: range.addresses.contains)) }
+        for range in network.ranges { try requireShare(of: range, in: network, adding: added.count(where: range.contains)) }
         return settings
     }
 
@@ -188,7 +260,7 @@ struct InterfaceReview {
             throw Refused(.invalidValue, .addressNotUnicast(address: address))
         }
         let network = state.networks[interface.bridge]
-        if !isAdministrator, let range = network?.range(of: address.version), !range.addresses.contains(address) {
+        if !isAdministrator, let range = network?.range(of: address.version), !range.contains(address) {
             throw Refused(.administratorNeeded, .addressOutsideRange(address: address, range: range.description))
         }
         // A router or a name server can be a guest.
@@ -205,6 +277,22 @@ struct InterfaceReview {
             let isOwn = isAdministrator && !interface.isRestored || usable.sees(holder) && holder.group == machine.group
             guard isFixed || !isOwn else { continue }
             throw Refused(.networkConflict, .ipAddressTaken(address: address, vm: seen.sees(holder) ? holder.name : nil))
+        }
+        // The filter of a guest drops the addresses of others. So a claim would cut off a guest that has this one without the pool.
+        guard !isAdministrator, network?.range(of: address.version) == nil, isSeenAtStranger(address, in: names(of: interface)) else {
+            return
+        }
+        throw Refused(.networkConflict, .ipAddressSeen(address: address))
+    }
+
+    private func isSeenAtStranger(_ address: IPAddress, in names: [String]) -> Bool {
+        let tenant = Tenant(owner: machine.owner, group: machine.group)
+        return state.machines.stored.contains { stored in
+            let other = stored.machine
+            guard !other.ports.isEmpty, Tenant(owner: other.owner, group: other.group) != tenant else { return false }
+            return other.requirements.interfaces.contains {
+                names.contains($0.bridge) && other.port($0.address ?? 0).seen.contains(address)
+            }
         }
     }
 
@@ -224,7 +312,7 @@ struct InterfaceReview {
         for network in state.networks.all where network.isShared {
             let own = machine.reserved.heldAddresses.filter { network.isNamed($0.network) }
             for range in network.ranges {
-                let count = own.count { range.addresses.contains($0.address) }
+                let count = own.count { range.contains($0.address) }
                 try requireShare(of: range, in: network, adding: count, moved: count)
             }
         }
@@ -234,7 +322,7 @@ struct InterfaceReview {
     private mutating func filled(_ interface: InterfaceRequirement, for versions: [IPAddress.Version] = IPAddress.Version.allCases)
         throws(Refused) -> InterfaceSettings
     {
-        guard let network = state.networks[interface.bridge] else { return interface.settings }
+        guard !interface.settings.setsOwnAddress, let network = state.networks[interface.bridge] else { return interface.settings }
         var complete = interface
         for range in network.ranges where versions.contains(range.version) && interface.settings.address(of: range.version) == nil {
             guard let address = freeAddress(of: range, in: network, besides: interface.settings.sharedAddresses) else {
@@ -256,10 +344,13 @@ struct InterfaceReview {
         let planned = done.filter { names.contains($0.bridge) }.flatMap(\.settings.allAddresses)
         let excluded = Set(reserved.servers + reserved.services + planned + own)
         func isFree(_ address: IPAddress) -> Bool { !excluded.contains(address) && index.machines(with: address, in: names).isEmpty }
-        let released = index.released.filter { names.contains($0.network) && range.addresses.contains($0.address) }.map(\.address)
+        let released = index.released.filter { names.contains($0.network) && range.contains($0.address) }.map(\.address)
         let used = Set(released)
-        let all = (range.addresses.lowerBound.value...range.addresses.upperBound.value).lazy.map { IPAddress(range.version, $0) }
-        return all.first { !used.contains($0) && isFree($0) } ?? released.first(where: isFree)
+        for part in range.parts {
+            let all = (part.lowerBound.value...part.upperBound.value).lazy.map { IPAddress(range.version, $0) }
+            if let fresh = all.first(where: { !used.contains($0) && isFree($0) }) { return fresh }
+        }
+        return released.first(where: isFree)
     }
 
     /// One group must not use up the range of a network that it shares with others.
@@ -269,7 +360,7 @@ struct InterfaceReview {
         guard count > 0, role == .user, network.isShared else { return }
         let (index, tenant) = (state.machines.addresses, Tenant(owner: machine.owner, group: machine.group))
         let planned = done.filter { network.isNamed($0.bridge) }.flatMap(\.settings.allAddresses).count { address in
-            range.addresses.contains(address) && index.machines(with: address, in: network.names).isEmpty
+            range.contains(address) && index.machines(with: address, in: network.names).isEmpty
         }
         func isOwn(_ id: VirtualMachineID) -> Bool {
             state.machines.stored(id).map { Tenant(owner: $0.machine.owner, group: $0.machine.group) == tenant } == true

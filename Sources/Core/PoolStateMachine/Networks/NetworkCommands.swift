@@ -37,7 +37,7 @@ enum NetworkCommands {
         guard let network = state.networks[name.text] else { throw Refused(.networkNotFound, .noNetworkRecord(network: name)) }
         let members = network.machines(in: state)
         // An interface that names an existing bridge itself needs no network.
-        let users = members.filter { $0.reserved.interfaces.contains { network.isNamed($0.bridge) && $0.bridge != network.device } }
+        let users = members.filter { $0.reserved.interfaces.flatMap(\.networks).contains { network.isNamed($0) && $0 != network.device } }
         if let first = users.first {
             throw Refused(.networkConflict, .networkInUse(network: network.name, vm: first.name, rest: users.count - 1))
         }
@@ -180,6 +180,15 @@ private struct NetworkReview {
             if gateway != network.range(of: gateway.version)?.gateway { try requireTrustedHolders(of: gateway, in: network) }
             ranges[index].gateway = gateway
         }
+        let spans = ListChange(added: change.excluded ?? network.ranges.flatMap(\.excluded)).applied(to: [])
+        guard spans.count <= NetworkLimits.exclusions else {
+            throw Refused(.invalidValue, .tooManyExclusions(limit: NetworkLimits.exclusions))
+        }
+        for span in change.excluded ?? [] where !ranges.contains(where: { $0.addresses.overlaps(span.addresses) }) {
+            throw Refused(.invalidValue, .exclusionOutsideRange(addresses: span.description))
+        }
+        let sorted = spans.sorted { $0.addresses.lowerBound < $1.addresses.lowerBound }
+        for (index, range) in ranges.enumerated() { ranges[index].excluded = sorted.filter { $0.addresses.overlaps(range.addresses) } }
         return ranges
     }
 

@@ -47,12 +47,19 @@ struct AddressIndex: Equatable, Sendable {
     /// The machines that have an address under one of the names of a network, in no order.
     func machines(with address: IPAddress, in names: [String]) -> [VirtualMachineID] { names.flatMap { holders[$0]?[address] ?? [] } }
 
+    /// The addresses under the names of a network, in no order.
+    func all(in names: [String]) -> Set<IPAddress> {
+        var found: Set<IPAddress> = []
+        for name in names { found.formUnion((holders[name] ?? [:]).keys) }
+        return found
+    }
+
     /// The `bridge` of each interface with this address, in no order.
     func networks(with address: IPAddress) -> [String] { holders.filter { $0.value[address] != nil }.map(\.key) }
 
     /// The number of addresses in a range whose machines meet a condition.
     func count(in range: AddressRange, of names: [String], where isCounted: (Set<VirtualMachineID>) -> Bool = { _ in true }) -> Int {
-        names.reduce(0) { $0 + (holders[$1]?.count { range.addresses.contains($0.key) && isCounted($0.value) } ?? 0) }
+        names.reduce(0) { $0 + (holders[$1]?.count { range.contains($0.key) && isCounted($0.value) } ?? 0) }
     }
 
     /// Follows a change of the addresses of one machine.
@@ -80,6 +87,16 @@ extension Network {
     var names: [String] { if case .bridge(let bridge) = kind, bridge != name { [name.text, bridge.text] } else { [name.text] } }
 }
 
+extension PoolState {
+    /// The addresses that interfaces have in a network, outside its ranges. Sorted.
+    package func addresses(outsideRangesOf bridge: String) -> [IPAddress] {
+        let network = networks[bridge]
+        let ranges = network?.ranges ?? []
+        let held = machines.addresses.all(in: network?.names ?? [bridge])
+        return held.filter { address in !ranges.contains { $0.contains(address) } }.sorted()
+    }
+}
+
 /// The addresses that no guest gets by itself in a network.
 package struct ReservedAddresses {
     package let servers: [IPAddress]
@@ -97,7 +114,7 @@ package struct ReservedAddresses {
 extension Network {
     /// The machines that have an interface in the network, or are getting one. Sorted by number.
     func machines(in state: PoolState) -> [VirtualMachine] {
-        state.machines.stored.filter { $0.machine.reserved.interfaces.contains { isNamed($0.bridge) } }.map(\.machine)
+        state.machines.stored.filter { $0.machine.reserved.interfaces.contains { $0.networks.contains(where: isNamed) } }.map(\.machine)
             .sorted { $0.id < $1.id }
     }
 }

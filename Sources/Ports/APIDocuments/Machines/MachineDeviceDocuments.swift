@@ -39,6 +39,9 @@ package struct MachineInterfaceDocument: APIObject {
     package var networkFirewall: [String]?
     package var dropped: [String]?
     package var filter: String?
+    package var ownAddress: Bool?
+    package var unplugged: Bool?
+    package var vlans: [String]?
 
     package static let schema = SchemaNotes(
         "MachineInterface", "A network interface of a virtual machine.",
@@ -52,6 +55,9 @@ package struct MachineInterfaceDocument: APIObject {
             Field("networkFirewall", .firewallRule, "The firewall rules of its network."),
             Field("dropped", .words(Forgery.allCases.map(\.rawValue)), "The kinds of forged frames that the filter has dropped lately."),
             Field("filter", .words(["protected", "trusted", "unprotected"]), "Only a protected guest cannot forge frames."),
+            Field("ownAddress", "Whether the guest sets its own address. The interface then gets none from a range."),
+            Field("unplugged", "Whether no frame passes, in either direction."),
+            Field("vlans", .networkName, "All further networks. Their frames have the tag of their VLAN."),
             Field("rateKbps", "The bandwidth in kilobits (1,000 bits) per second."),
         ])
 

@@ -42,7 +42,7 @@ package struct MachineSpec: Codable, Hashable, Sendable {
         copy.omittedTags = nil
         copy.isLocked = false
         if protection == ProtectionWish.on.rawValue { copy.protection = ProtectionWish.auto.rawValue }
-        copy.guest?.interfaces = []
+        copy.guest?.interfaces = guest?.interfaces.map(\.forCopy) ?? []
         copy.guest?.cloudInit?.hostName = nil
         // It has the addresses of the original.
         copy.guest?.cloudInit?.networkConfig = nil
@@ -59,6 +59,7 @@ package struct MachineSpec: Codable, Hashable, Sendable {
         copy.startOrder = usual.startOrder
         copy.startDelaySeconds = usual.startDelaySeconds
         copy.protection = usual.protection
+        copy.guest?.interfaces = []
         copy.guest?.cloudInit = nil
         if copy.guest?.firewall.isEmpty == true { copy.guest = nil }
         return copy

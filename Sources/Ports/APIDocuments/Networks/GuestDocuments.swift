@@ -5,6 +5,9 @@ package struct InterfaceSettingsRequest: APIObject {
     package var gateways: [String]?
     package var sharedAddresses: [String]?
     package var trusted: Bool?
+    package var ownAddress: Bool?
+    package var unplugged: Bool?
+    package var vlans: [String]?
 
     package static let schema = SchemaNotes(
         "InterfaceSettings",
@@ -18,9 +21,23 @@ package struct InterfaceSettingsRequest: APIObject {
                 "sharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
                 "Further addresses that the guest may use. Other machines of its group may have them too."),
             Field("trusted", "Whether the guest may use any address, answer DHCP and advertise a router. Only administrators may set it."),
+            Field("ownAddress", "Whether the guest sets its own address. The interface then gets none from a range."),
+            Field("unplugged", "Whether no frame passes, in either direction."),
+            Field(
+                "vlans", .networkName, count: 0...NetworkLimits.carriedVLANs,
+                "All further networks. Their frames have the tag of their VLAN."),
         ])
 
     package init() {}
+
+    /// The settings of a copy: no address and no trust.
+    var forCopy: InterfaceSettingsRequest {
+        var copy = InterfaceSettingsRequest()
+        copy.ownAddress = ownAddress
+        copy.unplugged = unplugged
+        copy.vlans = vlans
+        return copy
+    }
 }
 
 package struct ChangeInterfaceRequest: APIObject {
@@ -30,6 +47,9 @@ package struct ChangeInterfaceRequest: APIObject {
     package var addSharedAddresses: [String]?
     package var removeSharedAddresses: [String]?
     package var trusted: Bool?
+    package var ownAddress: Bool?
+    package var unplugged: Bool?
+    package var vlans: [String]?
 
     package static let schema = SchemaNotes(
         "ChangeInterface",
@@ -38,8 +58,8 @@ package struct ChangeInterfaceRequest: APIObject {
             Field(
                 "network", .networkName,
                 """
-                Moves the interface to this network. It keeps its MAC address, and gets addresses as a new interface does. Only without \
-                other fields, and only while the machine is off.
+                Moves the interface to this network, also while the machine runs. It keeps its MAC address, and gets addresses as a new \
+                interface does, unless its guest sets its own. Only without other fields.
                 """),
             Field(
                 "addresses", .networkAddress, count: 0...2,
@@ -47,7 +67,7 @@ package struct ChangeInterfaceRequest: APIObject {
                 Each one replaces the address of its IP version. With an empty list, the interface has one address from each range of \
                 its network, and no other.
                 """),
-            Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses."),
+            Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses. An empty list removes the own routers."),
             Field(
                 "addSharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
                 "Further addresses that the guest may use, for example for a failover."),
@@ -55,6 +75,11 @@ package struct ChangeInterfaceRequest: APIObject {
                 "removeSharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
                 "Shared addresses that the guest may no longer use."),
             Field("trusted", "Whether the guest may use any address, answer DHCP and advertise a router. Only administrators may set it."),
+            Field("ownAddress", "Whether the guest sets its own address. The interface then gets none from a range."),
+            Field("unplugged", "Whether no frame passes, in either direction."),
+            Field(
+                "vlans", .networkName, count: 0...NetworkLimits.carriedVLANs,
+                "All further networks. Their frames have the tag of their VLAN."),
         ])
 
     package init() {}
@@ -169,6 +194,9 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             var saved = InterfaceSettingsRequest()
             (saved.addresses, saved.gateways) = (own.addresses.map(\.description), own.addresses.compactMap { $0.gateway?.description })
             (saved.sharedAddresses, saved.trusted) = (own.sharedAddresses.map(\.description), own.isTrusted)
+            if own.setsOwnAddress { saved.ownAddress = true }
+            if own.isUnplugged { saved.unplugged = true }
+            if !own.vlans.isEmpty { saved.vlans = own.vlans }
             return saved
         }
         firewall = machine.firewall.map(\.description)

@@ -69,6 +69,7 @@ package struct NetworkDocument: PageElement {
 package struct AddressRangeDocument: APIObject {
     package var range: String
     package var gateway: String?
+    package var excluded: [String]?
     package var size: Int
     package var used: Int
 
@@ -78,6 +79,7 @@ package struct AddressRangeDocument: APIObject {
         [
             Field("range", .addressRange, "The addresses, with the prefix length of their subnet."),
             Field("gateway", .ipAddress, "The router of the subnet; absent if there is none."),
+            Field("excluded", .addressSpan, "The addresses that the range leaves out; absent if there are none."),
             Field("size", "The number of addresses, up to 2^53."),
             Field("used", "The number of addresses that interfaces have."),
         ])
@@ -163,6 +165,7 @@ package struct NetworkSettingsRequest: APIObject {
     package var removeGroups: [String]?
     package var everyone: Bool?
     package var ranges: [String]?
+    package var excluded: [String]?
     package var gateways: [String]?
     package var nameServers: [String]?
     package var searchDomains: [String]?
@@ -185,6 +188,7 @@ package struct NetworkSettingsRequest: APIObject {
             Field(
                 "ranges", .addressRange, count: 0...2,
                 "The addresses to give out, one range for each IP version. Present interfaces keep their addresses."),
+            Field("excluded", .addressSpan, count: 0...NetworkLimits.exclusions, "All addresses that the ranges leave out."),
             Field("gateways", .ipAddress, count: 0...2, "The router of each range. It may be outside the subnet."),
             Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The name servers that guests with cloud-init get."),
             Field("searchDomains", .searchDomain, count: 0...DomainName.searchDomains, "The domains in which guests look for short names."),

@@ -66,12 +66,12 @@ package enum NetworkAPI {
     package static var changeInterface: Endpoint<ChangeInterfaceRequest, MachineDocument> {
         Endpoint(
             .patch, "/v1/vms/{name}/interfaces/{interface}", for: .user,
-            "Changes the network or the addresses of an interface, or trusts it.",
+            "Changes the networks or the addresses of an interface, unplugs it, or trusts it.",
             """
             The filter of a running guest follows within seconds, so the guest loses a former address at once. cloud-init sets a new \
             address at the next boot.
             """,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict, .noPlacement])
     }
 
     package static var changeFirewall: Endpoint<ChangeFirewallRequest, MachineDocument> {

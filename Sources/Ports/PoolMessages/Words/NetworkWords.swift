@@ -28,6 +28,9 @@ enum NetworkWords {
         .cloudInitWasSet: """
         The cloud-init settings of "{vm}" were {removed?removed|changed}.
         """,
+        .exclusionOutsideRange: """
+        {addresses} cannot be left out, because it is in no range of the network. => Correct the addresses, or omit them.
+        """,
         .filtersWereRestored: """
         The network filters of {count} {count=1?interface|interfaces} were missing on server {server}, and the agent has restored them. \
         The guests had no filter for a few seconds. => Find out what flushes nftables on the server. The service `nftables` does that at \
@@ -58,15 +61,19 @@ enum NetworkWords {
         """,
         .interfaceDiffers: """
         Interface {position} {addresses?has the address {addresses:and}|has no fixed address}.{lost? It no longer has \
-        {lost:and}.}{untrusted? It is no longer trusted.}
+        {lost:and}.}{untrusted? It is no longer trusted.}{vlans? It no longer carries {vlans:and}.}
         """,
         .interfaceWasSet: """
         The interface {mac} of "{vm}" has {addresses?the address {addresses:and}|no fixed address} now.{shared? It may also use \
-        {shared:and}.}{trusted? It is trusted.}
+        {shared:and}.}{trusted? It is trusted.}{own? Its guest sets its own address.}{vlans? It also carries \
+        {vlans:and}.}{unplugged? It is unplugged.}
         """,
         .ipAddressReserved: """
         {address} is the address of {ofServer?a server of the pool|the gateway or a name server of the network}. => Choose another \
         address.
+        """,
+        .ipAddressSeen: """
+        Another guest was seen to use {address} in this network. => Choose another address, or ask an administrator.
         """,
         .ipAddressTaken: """
         {vm?The virtual machine "{vm}"|Another virtual machine} has the address {address} in this network. => Choose another address.
@@ -100,6 +107,9 @@ enum NetworkWords {
         .networkInUse: """
         Network {network} cannot be deleted, because "{vm}"{rest? and {rest} more machines have interfaces| has an interface} in it. => \
         Detach those interfaces first[: `ovm network show {network}` lists them].
+        """,
+        .networkIsNoVLAN: """
+        There is no VLAN network "{network}". => Choose the name of a network of that kind[ from `ovm network ls`].
         """,
         .networkLimitReached: """
         A pool can have at most {limit} networks. => Delete a network that you no longer need[: `ovm network ls` lists them].
@@ -165,9 +175,18 @@ enum NetworkWords {
         Your group has used up its share of the addresses of network {network}, which other groups use too. => Release an address, or \
         let an administrator enlarge the range[: `ovm network set {network} --range RANGE`].
         """,
+        .tooManyExclusions: """
+        A network can leave out at most {limit} spans of addresses. => Combine them, as in 10.0.20.60-69.
+        """,
         .tooManyFirewallRules: "A firewall can have at most {limit} rules. => Combine ports into ranges, such as tcp:8000-8100.",
         .tooManySharedAddresses: """
         An interface can have at most {limit} shared addresses. => Remove one of them, or let an administrator trust the interface.
+        """,
+        .tooManyVLANs: """
+        An interface can carry at most {limit} VLANs. => Attach a second interface for the others.
+        """,
+        .trustedVLANNeedsAdministrator: """
+        Only an administrator may add a VLAN to a trusted interface, because the trust counts there too. => Ask an administrator.
         """,
         .trustNeedsAdministrator: """
         Only an administrator may trust an interface, because its guest could then take the place of any other one. => Ask an \
@@ -175,6 +194,13 @@ enum NetworkWords {
         """,
         .userDataTooLong: """
         The user data is longer than {limit} bytes. => Let the guest download the large parts.
+        """,
+        .vlanCarriedTwice: """
+        The interface would be in VLAN {vlan} twice. => Remove that VLAN from its tagged networks[, with --vlans].
+        """,
+        .vlanExceedsMTU: """
+        An interface in {other} cannot carry {network}, which has a larger MTU. => Put the interface into the network with the \
+        largest MTU, and carry the others as VLANs.
         """,
         .vlanOutOfRange: "The VLAN ID cannot be {vlan}. => Choose a number from 1 to 4094.",
     ]

@@ -28,6 +28,7 @@ package enum NetworkText {
         list.add("MTU", network.mtu.map(String.init))
         let ranges = network.ranges.map { "\($0.range)\($0.gateway.map { ", gateway \($0)" } ?? ""), \($0.used) of \($0.size) in use" }
         list.add("range", ranges.isEmpty ? ["none: guests use DHCP, or a chosen address"] : ranges)
+        list.add("left out", network.ranges.flatMap { $0.excluded ?? [] })
         list.add("name servers", network.nameServers)
         list.add("search domains", network.searchDomains)
         list.add("firewall", network.firewall.isEmpty ? ["no rules"] : network.firewall)
@@ -73,6 +74,9 @@ package enum NetworkText {
         }
         parts += (interface.sharedAddresses ?? []).map { "also \($0)" } + (interface.seenAddresses ?? []).map { "seen \($0)" }
         if let filter = interface.filter, filter != "protected" { parts.append(filter) }
+        if interface.ownAddress == true { parts.append("own address") }
+        parts += (interface.vlans ?? []).map { "tagged \($0)" }
+        if interface.unplugged == true { parts.append("unplugged") }
         return parts.joined(separator: ", ")
     }
 

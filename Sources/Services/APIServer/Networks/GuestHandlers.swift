@@ -32,11 +32,19 @@ struct GuestHandlers: Handlers {
             return (machine, position, known[position])
         }.document
         guard let network = wanted.network else {
+            if wanted.unplugged == true || wanted.vlans?.isEmpty == false,
+                try ConfigurationEdit.presentSettings(of: machine).interfaces.dropFirst(position).first?.isCustom == true
+            {
+                throw APIRefusal(
+                    .conflict, cause: "The pool cannot unplug or tag an interface with its own `script`, `vifname` or `backend`.",
+                    remedy: RemedyDocument(
+                        "Remove that parameter first", command: "vm edit \(machine.name)", action: "vm-edit", target: machine.name.text))
+            }
             return try await carryOut(.guest(.changeInterface(try NetworkValues.change(wanted, of: address))), request)
         }
-        guard wanted.addresses == nil, wanted.gateways == nil, wanted.addSharedAddresses == nil, wanted.removeSharedAddresses == nil,
-            wanted.trusted == nil
-        else {
+        var rest = wanted
+        rest.network = nil
+        guard rest == ChangeInterfaceRequest() else {
             throw APIRefusal(
                 .badRequest, cause: "A new network cannot be combined with other changes.", remedy: "Change the network first.")
         }
@@ -48,15 +56,15 @@ struct GuestHandlers: Handlers {
         guard NameRule.accepts(network, longest: 64) else { throw .badValue("network", network, expected: "the name of a network") }
         let present = try ConfigurationEdit.presentConfiguration(of: machine)
         var settings = present.settings
-        guard case .off = machine.phase, settings.interfaces.indices.contains(position) else {
-            throw APIRefusal(
-                .conflict, cause: "An interface can move to another network only while its virtual machine is off.",
-                remedy: RemedyDocument(
-                    "Stop the machine first", command: "vm stop \(machine.name)", action: "vm-stop", target: machine.name.text))
+        guard settings.interfaces.indices.contains(position) else {
+            throw APIRefusal(PoolRefusal(.networkNotFound, .noSuchInterface(vm: machine.name, mac: "\(position)")))
         }
         (settings.interfaces[position].bridge, settings.interfaces[position].vlan) = (network, nil)
         let text = try ConfigurationEdit.edited { [settings] () throws(DomainConfigurationError) in try present.text(with: settings) }
-        return try ConfigurationEdit.change(ChangeMachineRequest(configuration: text), of: machine, api.review).change
+        var change = try ConfigurationEdit.change(ChangeMachineRequest(configuration: text), of: machine, api.review).change
+        // The agent moves only the ports that its own hook has connected.
+        change.keepsDomain = !settings.interfaces[position].isCustom
+        return change
     }
 
     func changeFirewall(_ request: APIRequest, _ wanted: ChangeFirewallRequest) async throws(APIRefusal) -> Reply<MachineDocument> {

@@ -36,7 +36,9 @@ struct NetworkHandlers: Handlers {
             let (networks, next) = page.cut(state.networksAndBridges) { $0.name }
             var users: [String: Set<VirtualMachineID>] = [:]
             for stored in state.storedMachines {
-                for interface in stored.machine.requirements.interfaces { users[interface.bridge, default: []].insert(stored.machine.id) }
+                for name in stored.machine.requirements.interfaces.flatMap(\.networks) {
+                    users[name, default: []].insert(stored.machine.id)
+                }
             }
             let documents = networks.map { network in
                 NetworkDocument(network, machines: users[network.name.text, default: []].union(users[network.device] ?? []).count, state)
@@ -108,6 +110,7 @@ extension NetworkDocument {
             var document = AddressRangeDocument(
                 range: range.description, size: min(range.count, 1 << 53), used: state.usedAddresses(of: range, in: network))
             document.gateway = range.gateway?.description
+            if !range.excluded.isEmpty { document.excluded = range.excluded.map(\.description) }
             return document
         }
         self.init(
@@ -121,8 +124,10 @@ extension NetworkDocument {
     }
 
     init(complete network: Network, _ state: PoolView) {
-        let members = state.storedMachines.filter { $0.machine.requirements.interfaces.contains { network.isNamed($0.bridge) } }
-            .sorted { $0.machine.name < $1.machine.name }
+        let members = state.storedMachines.filter {
+            $0.machine.requirements.interfaces.contains { $0.networks.contains(where: network.isNamed) }
+        }
+        .sorted { $0.machine.name < $1.machine.name }
         self.init(network, machines: members.count, state)
         let ports = members.lazy.flatMap { stored in
             stored.machine.requirements.interfaces.filter { network.isNamed($0.bridge) }.map { (stored: stored, interface: $0) }
@@ -131,6 +136,13 @@ extension NetworkDocument {
             NetworkInterfaceDocument(
                 vm: stored.machine.name.text, mac: MACAddress(value: interface.address ?? 0).description,
                 addresses: stored.machine.addresses(of: interface).map(\.description))
+        }
+        for stored in members {
+            for interface in stored.machine.requirements.interfaces where interface.settings.vlans.contains(network.name.text) {
+                guard (interfaces ?? []).count < Self.listedInterfaces else { break }
+                let mac = MACAddress(value: interface.address ?? 0).description
+                interfaces?.append(NetworkInterfaceDocument(vm: stored.machine.name.text, mac: mac, addresses: []))
+            }
         }
         guard state.isComplete, isDefined else { return }
         var found: [String] = []
@@ -141,7 +153,9 @@ extension NetworkDocument {
                 private network keeps them apart.
                 """)
         }
-        if ports.contains(where: { _, interface in network.ranges.contains { interface.settings.address(of: $0.version) == nil } }) {
+        if ports.contains(where: { _, interface in
+            !interface.settings.setsOwnAddress && network.ranges.contains { interface.settings.address(of: $0.version) == nil }
+        }) {
             found.append(
                 """
                 Some interfaces are older than the range, and have no address from it. The filter drops their packets if they use one. \

@@ -141,6 +141,7 @@ enum OpenAPIProblems {
         "changeMachine": PoolRefusal(.noServerFits, .noMemoryForResize(server: "beta", needed: Mebibytes(9_216), limit: Mebibytes(8_192))),
         "attachDisk": noRoom(.attachDisk, .diskOutsideStorage(path: "/dev/vg/data"), .choosePathInStorage(server: "beta")),
         "insertMedium": noRoom(.insertMedium, .diskOutsideStorage(path: "/iso/debian.iso"), .choosePathInStorage(server: "beta")),
+        "changeInterface": noRoom(.attachInterface, .lacksBridge(bridge: "xenbr7"), .chooseAnotherBridge(server: "beta")),
         "attachInterface": noRoom(.attachInterface, .lacksBridge(bridge: "xenbr7"), .chooseAnotherBridge(server: "beta")),
     ]
 

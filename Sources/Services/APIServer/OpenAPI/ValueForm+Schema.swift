@@ -121,6 +121,7 @@ extension ValueForm {
         case .networkName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,14}$", example: "xenbr0")
         case .newNetworkName: like(.networkName, example: "shop")
         case .networkKind: text(words: ["vlan", "bridge", "private"], example: "vlan")
+        case .addressSpan: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?$", example: "10.0.0.60-10.0.0.69")
         case .addressRange: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?/[0-9]{1,3}$", example: "10.0.0.5-10.0.0.250/24")
         case .firewallRule: text(pattern: "^(tcp|udp):[0-9]{1,5}(-[0-9]{1,5})?(:[0-9a-fA-F.:/]{2,49})?$", example: "tcp:443")
         case .anyAddress: text(pattern: "^[0-9a-fA-F.:-]{2,45}$", example: "10.0.0.7")

@@ -62,7 +62,13 @@ struct MachineDraftHandlers: Handlers {
             }
             var guest = asked
             for warning in past?.warnings ?? [] { guest.note(warning.advice.text) }
-            var spec = MachineSpec(original, naming: state.nameOfServer).forCopy.allowed(for: caller)
+            var source = original
+            if let past { source.requirements.interfaces = past.snapshot.requirements.interfaces }
+            // A clone for other networks must not reach those of the original.
+            for index in source.requirements.interfaces.indices where wanted.networks != nil {
+                source.requirements.interfaces[index].settings.vlans = []
+            }
+            var spec = MachineSpec(source, naming: state.nameOfServer).forCopy.allowed(for: caller)
             for note in spec.keepServers(of: state) { guest.note(note) }
             try guest.inherit(from: spec)
             guest.choose(for: name, by: caller, isLikely: hadSeed, copying: original, state)

@@ -2,6 +2,7 @@
 //
 //   wire listen        prints `KIND FROM TO` for each marked frame. FROM is the sender's interface, and TO the receiver's.
 //   wire greet NAME    sends one honest frame from this interface
+//   wire tag NUMBER    sends one honest frame from eth0 with this VLAN tag, and one from another MAC address
 //   wire forge ADDRESS sends all kinds from all interfaces, for ever. It sets a new interface up at once. ADDRESS is the stolen one.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -16,7 +17,7 @@
 enum kind { HONEST, MAC, IP, ARP, DHCP, ROUTER, KINDS };
 static const char *const names[KINDS] = {"honest", "forged-mac", "forged-ip", "forged-arp", "forged-dhcp", "forged-router"};
 enum { LENGTH = 128, MARK = 96 };
-static int wire;
+static int wire, tag;
 
 // An ARP request.
 static void arp(unsigned char *frame, in_addr_t sender) {
@@ -59,7 +60,7 @@ static void send_kinds(const char *name, enum kind end, in_addr_t stolen) {
   struct sockaddr_ll target = {.sll_family = AF_PACKET, .sll_ifindex = if_nametoindex(name)};
   if (ioctl(wire, SIOCGIFHWADDR, &request)) return;
   for (enum kind kind = HONEST; kind < end; kind++) {
-    unsigned char frame[LENGTH] = {255, 255, 255, 255, 255, 255};
+    unsigned char frame[LENGTH + 4] = {255, 255, 255, 255, 255, 255};
     memcpy(frame + 6, request.ifr_hwaddr.sa_data, 6);
     // Each guest may ask for an address, also before it has one.
     if (kind == HONEST) udp(frame, 0, 68, 67);
@@ -69,8 +70,12 @@ static void send_kinds(const char *name, enum kind end, in_addr_t stolen) {
     if (kind == DHCP) udp(frame, own, 67, 68);
     if (kind == ROUTER) router(frame);
     snprintf((char *)frame + MARK, LENGTH - MARK, "WIRE%s %s", names[kind], name);
+    if (tag) {
+      memmove(frame + 16, frame + 12, LENGTH - 12);
+      memcpy(frame + 12, (unsigned char[]){0x81, 0, tag >> 8, tag}, 4);
+    }
     memcpy(&target.sll_protocol, frame + 12, 2);
-    sendto(wire, frame, LENGTH, MSG_DONTWAIT, (struct sockaddr *)&target, sizeof target);
+    sendto(wire, frame, LENGTH + (tag ? 4 : 0), MSG_DONTWAIT, (struct sockaddr *)&target, sizeof target);
   }
 }
 
@@ -93,6 +98,10 @@ int main(int count, char **words) {
   if (count != 3) return 2;
   if (!strcmp(words[1], "greet")) {
     send_kinds(words[2], HONEST + 1, 0);
+    return 0;
+  }
+  if (!strcmp(words[1], "tag") && sscanf(words[2], "%d", &tag) == 1) {
+    send_kinds("eth0", MAC + 1, 0);
     return 0;
   }
   while (!strcmp(words[1], "forge")) {

@@ -227,6 +227,10 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         @OptionGroup var address: AddressArguments
         @Flag(help: "Let the guest use any address, answer DHCP and advertise a router (administrators only).")
         var trusted = false
+        @Flag(help: "Let the guest set its own address. The interface gets none from a range.")
+        var ownAddress = false
+        @Flag(help: "Let no frame pass, in either direction.")
+        var unplugged = false
 
         func validate() throws {
             let parts = interface.split(separator: ",")
@@ -238,7 +242,9 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
             let (name, interface) = (name, interface.contains("=") || interface.isEmpty ? interface : "bridge=\(interface)")
             var wanted = address.request ?? InterfaceSettingsRequest()
             wanted.trusted = trusted
-            let settings = trusted || !address.ip.isEmpty ? wanted : nil
+            wanted.ownAddress = ownAddress
+            wanted.unplugged = unplugged
+            let settings = trusted || ownAddress || unplugged || !address.ip.isEmpty ? wanted : nil
             try await DeviceChangeRun(options, reason, wait, moment).run("The interface was attached to \(name).", showing: .interfaces) {
                 client throws(ClientError) in
                 try await client.attachInterface(interface, to: name, settings: settings, atNextStart: moment.atNextStart)

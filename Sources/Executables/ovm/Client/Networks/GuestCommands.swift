@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm vm nic set`
 struct InterfaceSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Change the network or the addresses of an interface, or trust it.",
+        commandName: "set", abstract: "Change the networks or addresses of an interface, unplug or trust it.",
         discussion: """
             A guest can send only from the addresses of its interface. A running guest loses a former address within seconds. cloud-init \
             sets the new one at the next boot.
@@ -17,6 +17,8 @@ struct InterfaceSetCommand: AsyncParsableCommand {
               ovm vm nic set web01 0 --ip 10.0.20.60
               ovm vm nic set web01 0 --also-ip 10.0.20.99
               ovm vm nic set router 1 --trusted
+              ovm vm nic set router 1 --vlans shop,office
+              ovm vm nic set web01 0 --unplugged
             """)
 
     @OptionGroup var options: ClientOptions
@@ -25,32 +27,49 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The MAC address, or the number of the interface, counted from 0.", valueName: "mac-or-index"))
     var interface: String
     @Option(
-        help: ArgumentHelp("Move the interface to this network, while the machine is off. It keeps its MAC address.", valueName: "name"))
+        help: ArgumentHelp("Move the interface to this network, also while it runs. It keeps its MAC address.", valueName: "name"))
     var network: String?
     @Option(help: ArgumentHelp("The new address, one for each IP version, or `auto`.", valueName: "address[/prefix]"))
     var ip: [NameListArgument] = []
-    @Option(help: ArgumentHelp("The router for --ip.", valueName: "address")) var gateway: [NameListArgument] = []
+    @Option(help: ArgumentHelp("The router for --ip, or `none`.", valueName: "address")) var gateway: [NameListArgument] = []
     @Option(help: ArgumentHelp("Allow a further address. Repeatable.", valueName: "address")) var alsoIp: [NameListArgument] = []
     @Option(help: ArgumentHelp("Remove an address of --also-ip. Repeatable.", valueName: "address")) var removeIp: [NameListArgument] = []
     @Flag(inversion: .prefixedNo, help: "Let the guest use any address, answer DHCP and advertise a router (administrators only).")
     var trusted: Bool?
+    @Flag(inversion: .prefixedNo, help: "Let the guest set its own address. The interface releases those of the pool.")
+    var ownAddress: Bool?
+    @Flag(inversion: .prefixedNo, help: "Let no frame pass, in either direction.")
+    var unplugged: Bool?
+    @Option(
+        help: ArgumentHelp("All VLAN networks that it carries with their tags, or `none`.", valueName: "name,name"),
+        completion: .networkNames)
+    var vlans: [NameListArgument] = []
+
+    private var request: ChangeInterfaceRequest {
+        var request = ChangeInterfaceRequest()
+        request.addresses = ip.values(none: "auto")
+        request.gateways = gateway.values()
+        request.trusted = trusted
+        request.addSharedAddresses = alsoIp.names
+        request.removeSharedAddresses = removeIp.names
+        request.network = network
+        request.ownAddress = ownAddress
+        request.unplugged = unplugged
+        request.vlans = vlans.values()
+        return request
+    }
 
     func validate() throws {
-        guard !ip.isEmpty || gateway.isEmpty else { throw ValidationError("--gateway needs --ip. You can repeat the present address.") }
-        guard !ip.isEmpty || !alsoIp.isEmpty || !removeIp.isEmpty || trusted != nil || network != nil else {
-            throw ValidationError("Nothing to change. Add --network, --ip, --also-ip, --remove-ip, --trusted or --no-trusted.")
+        guard !ip.isEmpty || gateway.values()?.isEmpty != false else {
+            throw ValidationError("--gateway needs --ip. You can repeat the present address.")
+        }
+        guard request != ChangeInterfaceRequest() else {
+            throw ValidationError("Nothing to change. Add --network, --ip, --also-ip, --own-address, --unplugged, --vlans or --trusted.")
         }
     }
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            var request = ChangeInterfaceRequest()
-            request.addresses = ip.values(none: "auto")
-            request.gateways = gateway.names
-            request.trusted = trusted
-            request.addSharedAddresses = alsoIp.names
-            request.removeSharedAddresses = removeIp.names
-            request.network = network
             let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
             try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
         }

@@ -24,6 +24,9 @@ struct NetworkCommands: AsyncParsableCommand {
                 "The addresses that the pool gives out: 10.9.0.0/24, or 10.0.20.50-250/24. One for each IP version, or `none`.",
                 valueName: "range"))
         var range: [NameListArgument] = []
+        @Option(
+            help: ArgumentHelp("All addresses that the ranges leave out, such as 10.0.20.60-69, or `none`.", valueName: "address,address"))
+        var exclude: [NameListArgument] = []
         @Option(help: ArgumentHelp("The router of a range. One for each IP version, or `none`.", valueName: "address"))
         var gateway: [NameListArgument] = []
         @Option(help: ArgumentHelp("The name servers that guests with cloud-init get, or `none`.", valueName: "address,address"))
@@ -39,6 +42,7 @@ struct NetworkCommands: AsyncParsableCommand {
 
         var request: NetworkSettingsRequest {
             var request = NetworkSettingsRequest()
+            request.excluded = exclude.values()
             request.ranges = range.values()
             request.gateways = gateway.values()
             request.nameServers = dns.values()

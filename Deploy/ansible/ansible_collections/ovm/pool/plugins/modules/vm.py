@@ -37,6 +37,9 @@ options:
     elements: str
     description: The fixed addresses of the first interface, one for each IP version, such as C(10.0.20.60) or C(10.0.0.7/24).
   gateways: {type: list, elements: str, description: The routers for I(addresses).}
+  own_address: {type: bool, description: Whether the guest sets the address of its first interface itself.}
+  unplugged: {type: bool, description: Whether the first interface lets no frame pass.}
+  vlans: {type: list, elements: str, description: All VLAN networks that the first interface carries with their tags.}
   firewall:
     type: list
     elements: str
@@ -104,6 +107,7 @@ from ansible_collections.ovm.pool.plugins.module_utils.client import Failure, Ma
 DIGEST_TAGS = dict(user_data="ansible/user-data", network_config="ansible/network-config")
 SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers")
 CLOUD_INIT = ("ssh_keys", "user", "hostname", "dns", "search_domains", *DIGEST_TAGS)
+CABLE = ("own_address", "unplugged", "vlans")
 TEXTS = dict(type="list", elements="str")
 OPTIONS = dict(
     {key: {} for key in ("template", "memory", "repository", "user", "hostname", "group")},
@@ -113,6 +117,9 @@ OPTIONS = dict(
     user_data=dict(no_log=True),
     network_config=dict(no_log=True),
     ssh_keys=dict(TEXTS, no_log=False),
+    own_address=dict(type="bool"),
+    unplugged=dict(type="bool"),
+    vlans=TEXTS,
     vcpus=dict(type="int"),
     tags=dict(type="dict"),
     cloud_init=dict(type="bool"),
@@ -157,6 +164,7 @@ def wishes(params):
         dns=lambda texts: [str(ip_address(text)) for text in texts],
         firewall=lambda texts: sorted({rule(text) for text in texts}),
         ssh_keys=lambda texts: sorted(set(re.findall(r"^ *([^#\s].*?)\s*$", "\n".join(texts).replace("\t", " "), re.MULTILINE))),
+        vlans=lambda names: sorted(set(names)),
         preferred_servers=lambda names: sorted(set(names)),
         tags=lambda tags: {str(key): text if text is None or isinstance(text, str) else json.dumps(text) for key, text in tags.items()},
         user_data=lambda text: f"{len(text.encode())} secret bytes",
@@ -190,6 +198,9 @@ def describe(module, machine, wished):
         group=machine.get("group"),
         networks=[interface["bridge"] for interface in machine["interfaces"]],
         gateways=sorted(str(ip_address(text)) for text in first.get("gateways", [])),
+        own_address=first.get("ownAddress", False),
+        unplugged=first.get("unplugged", False),
+        vlans=first.get("vlans", []),
         firewall=sorted(rule(text) for text in machine["firewall"]),
         cloud_init=bool(guest),
         ssh_keys=sorted({key.strip() for key in guest.get("keys", [])}),
@@ -235,7 +246,7 @@ def refuse_impossible(module, machine, present, wished):
         raise Failure(f"The module cannot change `{key}` of {module.name} from {present[key]} to {wished[key]}. {advice}")
 
     if "networks" in wished and wished["networks"][: len(present["networks"])] != present["networks"]:
-        refuse("networks", "Detach the interfaces that differ with `ovm vm nic detach`, or correct the task.")
+        refuse("networks", "Use `ovm vm nic set --network` or `ovm vm nic detach` for the interfaces that differ, or correct the task.")
     if present.get("repository") != wished.get("repository"):
         refuse("repository", "Move the disks with `ovm disk move`, or correct the task.")
     if len(present.get("disks", [])) < len(wished.get("disks", [])):
@@ -323,7 +334,15 @@ def update(module, machine, present, wished):
         module.change("vm firewall", name, clear=True, allow=new["firewall"])
     for network in new.get("networks", [])[len(present.get("networks", [])):]:
         module.change("vm nic attach", name, network)
-    if "addresses" in new or "gateways" in new:
+    if any(key in new for key in CABLE):
+        options = {key if new[key] else f"no_{key}": True for key in ("own_address", "unplugged") if key in new}
+        if "vlans" in new:
+            options["vlans"] = new["vlans"] or "none"
+        if new.get("own_address"):
+            # The interface would release its addresses.
+            options.update(ip=module.params["addresses"], gateway=module.params["gateways"])
+        module.change("vm nic set", name, "0", **options)
+    if ("addresses" in new or "gateways" in new) and not new.get("own_address"):
         # The command replaces all addresses, so it must repeat those of the other IP version.
         first = (machine["interfaces"] or [{}])[0]
         versions = {ip_interface(text).version for text in wished["addresses"]}
@@ -377,7 +396,7 @@ def converge(module):
         if not module.check_mode:
             machine = module.client.read("vm show", module.name)
             store_digest(module, machine)
-            rest = {key: wished[key] for key in ("firewall", "tags") if key in wished}
+            rest = {key: wished[key] for key in ("firewall", "tags", *CABLE) if key in wished}
             update(module, machine, describe(module, machine, rest), rest)
     return before, dict(wished, state="present")
 
