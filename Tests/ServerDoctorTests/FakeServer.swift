@@ -20,6 +20,7 @@ final class FakeServer {
         server.backupTools = { .success("0.14.0") }
         try write("sys/class/net/xenbr0/bridge/stp_state", "0\n")
         try write("sys/class/net/xenbr0/flags", "0x1003\n")
+        try write("sys/class/net/xenbr0/brif/eno1", "")
         try write("proc/7/comm", "xenconsoled\n")
         try write("proc/7/cmdline", "xenconsoled\0--log=none\0--log=guest\0")
         try write("var/log/xen/console/guest-a.log", "")

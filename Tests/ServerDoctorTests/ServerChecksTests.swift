@@ -63,6 +63,17 @@ struct ServerChecksTests {
         #expect(down + none + (await fake.words(.bridge)) == ["bridge-down", "no-bridge", "passed"])
     }
 
+    @Test("a bridge needs a port that is no guest, unless the server routes for it")
+    func findsPorts() async throws {
+        let fake = try FakeServer()
+        try fake.remove("sys/class/net/xenbr0/brif/eno1")
+        try fake.write("sys/class/net/xenbr0/brif/vif1.0", "")
+        #expect(await fake.words(.bridge) == ["bridge-without-port"])
+
+        try fake.write("proc/sys/net/ipv4/conf/xenbr0/forwarding", "1\n")
+        #expect(await fake.words(.bridge) == ["passed"])
+    }
+
     @Test("the clock, the console logs and the unit for the shutdown fail with their codes")
     func failsWithCodes() async throws {
         let fake = try FakeServer()

@@ -41,7 +41,21 @@ struct HostChecks: Sendable {
         guard !up.isEmpty else {
             return bridges.isEmpty ? .failed(.noBridge) : .failed(.bridgeDown, "No bridge is up. Down: \(bridges.joined(separator: ", ")).")
         }
-        return .passed(.bridge, up.count == 1 ? "The bridge \(up[0]) is up." : "The bridges \(up.joined(separator: ", ")) are up.")
+        var closed: [String] = []
+        for name in up {
+            var ports = SystemFile.names(in: "\(folder)/\(name)/brif", limit: Self.mostNames)
+            if !SystemFile.exists("\(folder)/\(name)/bridge") {
+                let output = await calls.output(of: openVSwitch, ["--timeout=5", "list-ports", name])
+                ports = String(decoding: output.bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+            }
+            ports.removeAll { port in [".", "vif", "tap", "ovmvx"].contains { port.hasPrefix($0) } }
+            // A bridge for NAT needs no card, because the server routes for it.
+            let isRouted = SystemFile.text("\(server.root)/proc/sys/net/ipv4/conf/\(name)/forwarding") == "1\n"
+            if ports.isEmpty, !isRouted { closed.append(name) }
+        }
+        guard closed != up else { return .failed(.bridgeWithoutPort) }
+        let finding = up.count == 1 ? "The bridge \(up[0]) is up." : "The bridges \(up.joined(separator: ", ")) are up."
+        return .passed(.bridge, finding + (closed.isEmpty ? "" : " Without a network card: \(closed.joined(separator: ", "))."))
     }
 
     /// The kernel lets the error grow to 16 s unless an NTP client corrects it. The flag STA_UNSYNC would not do: chrony may leave it set.

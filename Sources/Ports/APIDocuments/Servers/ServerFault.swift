@@ -19,6 +19,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case domain0MemoryNotFixed = "dom0-memory-not-fixed"
     case noBridge = "no-bridge"
     case bridgeDown = "bridge-down"
+    case bridgeWithoutPort = "bridge-without-port"
     case clockNotSynchronised = "clock-not-synchronised"
     case clockUnreadable = "clock-unreadable"
     case portUnavailable = "port-unavailable"
@@ -38,7 +39,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .xenUnavailable: .xen
         case .domain0MemoryNotFixed: .domain0Memory
-        case .noBridge, .bridgeDown: .bridge
+        case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .clockNotSynchronised, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
@@ -57,6 +58,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .domain0MemoryNotFixed: "The memory of Domain-0 is not fixed, so little memory is left for virtual machines."
         case .noBridge: "The server has no bridge, so its virtual machines can have no network."
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
+        case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
         case .clockUnreadable: "The state of the clock cannot be read."
         case .portUnavailable: "The agent cannot listen on one of its ports."
@@ -89,6 +91,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
             /usr/share/doc/ovm/docs/first-steps/install.md.
             """
+        case .bridgeWithoutPort:
+            "Name the network card after `bridge_ports` in /etc/network/interfaces, and reboot. `ip -brief link` lists the cards."
         case .bridgeDown:
             """
             Run `ifup xenbr0`, with the name of your bridge. The line `auto xenbr0` in /etc/network/interfaces does that at each boot. See \
