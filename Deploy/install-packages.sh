@@ -16,6 +16,8 @@ case $purpose in
   # systems. The last ones are for the import of disk images and for backups; servers need them, too.
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
+    # BusyBox has the DHCP client of the tests.
+    packages+=(dnsmasq-base ethtool busybox)
     packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;
   # For the tests of the completion and of the manual page. bsdutils has script(1).
   shells) packages=(zsh fish mandoc groff-base bsdutils) ;;

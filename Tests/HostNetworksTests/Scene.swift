@@ -44,6 +44,7 @@ final class Scene: Sendable {
         var paths = LinuxNetworks.Paths()
         paths.script = "\(folder)/hook"
         paths.rules = "\(folder)/rules"
+        paths.dhcp = "\(folder)/dhcp"
         paths.bridgeScript = "\(folder)/vif-bridge"
         paths.programs.insert(folder, at: 0)
         return LinuxNetworks(paths: paths, grace: grace, readingPause: .zero) { self.enter() }

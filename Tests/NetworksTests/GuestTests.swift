@@ -135,6 +135,8 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
         #expect(settings.disks.map { [$0.virtualDevice, $0.target] } == [["xvdz", "/seed"]] && settings.disks.first?.access == .read)
         #expect(filter.own.map(\.description) == ["10.0.20.50"] && filter.firewall.map(\.description) == ["tcp:22", "tcp:443"])
         #expect(filter.forbidden.map(\.lowerBound.description) == ["10.9.9.9", "10.0.20.50"])
+        #expect(filter.lease?.address == filter.own.first && filter.lease?.mtu == 1_500)
+        #expect(server.filters.withLock { $0.last?.lease } == nil)
     }
 
     @Test("each interface of the seed has its own address, and the gateway of its network")

@@ -74,6 +74,14 @@ struct ServerChecksTests {
         #expect(await fake.words(.bridge) == ["passed"])
     }
 
+    @Test("a DHCP service that the agent cannot start fails its check")
+    func findsFaultOfDHCP() async throws {
+        let fake = try FakeServer()
+        try fake.write("run/xen/ovm-dhcp/fault", "dnsmasq has not started.")
+
+        #expect(await fake.words(.dhcp) == ["dhcp-fails"])
+    }
+
     @Test("the clock, the console logs and the unit for the shutdown fail with their codes")
     func failsWithCodes() async throws {
         let fake = try FakeServer()
@@ -154,7 +162,7 @@ struct ServerChecksTests {
         #expect(schedule.due(at: later, repositories: []) == [.bridge])
 
         schedule.record([.passed(.bridge, "")], of: [.bridge], at: later, repositories: [])
-        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []) == [.storage])
+        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []) == [.dhcp, .storage])
     }
 
     @Test("the pool accepts the code of each fault")

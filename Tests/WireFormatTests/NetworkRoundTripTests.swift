@@ -43,6 +43,7 @@ import WireFormat
         var settings = CloudInitChange()
         change.mtu = 9_000
         change.isForEveryone = false
+        change.answersDHCP = false
         change.ranges = [range]
         change.gateways = []
         change.nameServers = [address]

@@ -10,6 +10,7 @@ package final class LinuxNetworks: NetworkPort {
         /// /run forbids programs.
         package var script = "/var/lib/xen/ovm-vif"
         package var rules = "/run/xen/ovm-ports"
+        package var dhcp = DHCPFiles.folder
         package var bridgeScript = "/etc/xen/scripts/vif-bridge"
         /// The folders with `ip`, `nft` and the programs of xenstore.
         package var programs = ["/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin"]
@@ -23,6 +24,7 @@ package final class LinuxNetworks: NetworkPort {
     private let resolver: Mutex<PeerResolver>
     private let filters: Mutex<PortFilters>
     private let observer: Mutex<PortObserver>
+    private let dhcp: Mutex<DHCPServices>
 
     /// - Parameters:
     ///   - grace: how long a stored filter stays although no list has it.
@@ -37,6 +39,7 @@ package final class LinuxNetworks: NetworkPort {
         resolver = Mutex(PeerResolver(programs: Programs(folders: paths.programs)))
         filters = Mutex(PortFilters(paths: paths, grace: grace))
         observer = Mutex(PortObserver(programs: Programs(folders: paths.programs), pause: readingPause))
+        dhcp = Mutex(DHCPServices(paths: paths))
     }
 
     package var script: String? { paths.script }
@@ -68,6 +71,8 @@ package final class LinuxNetworks: NetworkPort {
                 let found = try self.filters.withLock { (filters) throws(NetworkError) in
                     try filters.watch(ports, links: links, unhooked: unhooked)
                 }
+                let filtered = found.ports.filter { $0.isFiltered }.map { $0.port }
+                try self.dhcp.withLock { (dhcp) throws(NetworkError) in try dhcp.keep(ports, ports: filtered, links: links) }
                 let listed = Set(ports.map(\.address))
                 var survey = PortSurvey()
                 survey.ports = try observer.observe(found.ports.filter { listed.contains($0.port.address) })

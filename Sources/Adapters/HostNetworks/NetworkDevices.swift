@@ -147,12 +147,16 @@ struct NetworkDevices {
         let chain = "chain guard { type filter hook ingress device \"\(name)\" priority 0; \(rule) \(StampedRules.mark); }"
         let rules = StampedRules(template: Programs.deletion(of: "netdev \(table)") + "table netdev \(table) {\n\(chain)\n}\n")
         if !isForced, try tables.stamp(table: table, chain: "guard") == rules.stamp { return }
+        Self.disableIPv6(on: name)
+        try programs.load(rules.text)
+    }
+
+    static func disableIPv6(on name: String) {
         // A kernel without IPv6 has no such files.
         for setting in ["addr_gen_mode", "disable_ipv6"] {
             let file = open("/proc/sys/net/ipv6/conf/\(name)/\(setting)", O_WRONLY | O_CLOEXEC)
             if file >= 0 { _ = (write(file, "1", 1), close(file)) }
         }
-        try programs.load(rules.text)
     }
 
     private func guardTunnels(_ identifiers: Set<Int>) throws(NetworkError) {
@@ -172,11 +176,15 @@ struct NetworkDevices {
     /// A bridge with guests stays, but its trunk goes: the agent takes back a VLAN device that has cut the server off.
     private mutating func deleteLeftovers(_ plan: NetworkPlan) throws(NetworkError) {
         let wanted = Set(plan.networks.flatMap { if case .bridge = $0.kind { [$0.device] } else { [$0.device, Self.trunk(of: $0)] } })
-        let unwanted = links.all.filter { $0.isOwn && !wanted.contains($0.name) }
+        let unwanted = links.all.filter { $0.isOwn && !$0.isOfDHCP && !wanted.contains($0.name) }
         try delete(unwanted.filter { links.ports(of: $0).allSatisfy(\.isOwn) }.map(\.name))
         for bridge in unwanted where links[bridge.name] != nil { try bar(bridge.name, isForced: false) }
         let prefix = PortRules.prefix + NetworkLimits.devicePrefix
-        let gone = try tables.tables().filter { $0.hasPrefix(prefix) && links[String($0.dropFirst(PortRules.prefix.count))] == nil }
+        let names = try tables.tables().filter { $0.hasPrefix(prefix) }
+        var gone = names.filter { links[String($0.dropFirst(PortRules.prefix.count))] == nil }
+        // Another thread may have started a DHCP service in the meantime.
+        if !gone.isEmpty { links = try reader.links() }
+        gone.removeAll { links[String($0.dropFirst(PortRules.prefix.count))] != nil }
         if !gone.isEmpty { try programs.load(gone.map { Programs.deletion(of: "netdev \($0)") }.joined()) }
     }
 

@@ -91,6 +91,7 @@ extension WireNetworkChange {
         (groups, firewall) = (WireListChange(change.groups) { WireField.text($0) }, WireListChange(change.firewall, \.description))
         if let value = change.isForEveryone { isForEveryone = value }
         if let values = change.excluded { excluded = WireTextList(values) }
+        if let value = change.answersDHCP { dhcp = value }
         if let values = change.ranges { ranges = WireTextList(values) }
         if let values = change.gateways { gateways = WireTextList(values) }
         if let values = change.nameServers { nameServers = WireTextList(values) }
@@ -103,6 +104,7 @@ extension WireNetworkChange {
         (change.groups, change.firewall) = (try groups.model(WireField.group), try firewall.model(WireField.firewallRule))
         if hasIsForEveryone { change.isForEveryone = isForEveryone }
         if hasExcluded { change.excluded = try excluded.texts.converted(WireField.addressSpan) }
+        if hasDhcp { change.answersDHCP = dhcp }
         if hasRanges { change.ranges = try ranges.texts.converted(WireField.range) }
         if hasGateways { change.gateways = try gateways.texts.converted(WireField.ipAddress) }
         if hasNameServers { change.nameServers = try nameServers.texts.converted(WireField.ipAddress) }
@@ -233,6 +235,7 @@ extension WireNetwork {
         excluded = network.ranges.flatMap(\.excluded).map(\.description)
         if let value = network.mtu { mtu = UInt32(clamping: value) }
         (groups, isForEveryone) = (network.groups.map(\.number), network.isForEveryone)
+        dhcp = network.answersDHCP
         (ranges, gateways) = (network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description })
         (nameServers, firewall) = (network.nameServers.map(\.description), network.firewall.map(\.description))
         searchDomains = network.searchDomains
@@ -243,6 +246,7 @@ extension WireNetwork {
         (network.mtu, network.changedAt) = (hasMtu ? Int(mtu) : nil, LogIndex(changedAt))
         (network.groups, network.isForEveryone) = (groups.map(GroupID.init), isForEveryone)
         let spans = try excluded.converted(WireField.addressSpan)
+        network.answersDHCP = dhcp
         let routers = try gateways.converted(WireField.ipAddress)
         network.ranges = try ranges.converted { (text) throws(WireError) in
             var range = try WireField.range(text)

@@ -145,6 +145,8 @@ package struct Network: Hashable, Sendable {
     package var groups: [GroupID] = []
     /// Whether all machines may use it.
     package var isForEveryone = false
+    /// Whether the pool answers the DHCP requests of interfaces that have an address of the IPv4 range.
+    package var answersDHCP = true
     /// At most one for each IP version, IPv4 first.
     package var ranges: [AddressRange] = []
     package var nameServers: [IPAddress] = []
@@ -189,6 +191,7 @@ package struct NetworkChange: Hashable, Sendable {
     package var mtu: Int?
     package var groups = ListChange<GroupReference>()
     package var isForEveryone: Bool?
+    package var answersDHCP: Bool?
     /// Without `gateways`, each one keeps the gateway of the former range, which must still fit.
     package var ranges: [AddressRange]?
     /// At most one for each range. An empty list removes the gateways.

@@ -77,6 +77,8 @@ package struct PortFilter: Hashable, Sendable {
     package var isUnplugged = false
     /// The filter of the frames with each VLAN tag. They go to its bridge without the tag.
     package var vlans: [Int: PortFilter] = [:]
+    /// Nil lets the guest's DHCP requests pass into its network.
+    package var lease: DHCPLease?
     /// Without a rule, all ports are open. The rules may overlap.
     package var firewall: [FirewallRule] = []
 

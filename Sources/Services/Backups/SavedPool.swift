@@ -180,6 +180,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
             settings.excluded = network.ranges.flatMap(\.excluded).map(\.description)
             settings.mtu = network.mtu
             settings.everyone = network.isForEveryone
+            settings.dhcp = network.answersDHCP
             settings.addGroups = network.groups.compactMap(name)
             (settings.ranges, settings.gateways) = (
                 network.ranges.map(\.description), network.ranges.compactMap { $0.gateway?.description }

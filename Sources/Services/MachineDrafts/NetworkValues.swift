@@ -102,6 +102,7 @@ package enum NetworkValues {
         var change = NetworkChange()
         if let mtu = wanted.mtu { try RequestValues.check(mtu, "MTU", NetworkLimits.mtus) }
         (change.mtu, change.isForEveryone) = (wanted.mtu, wanted.everyone)
+        change.answersDHCP = wanted.dhcp
         change.groups = try Self.change(
             adding: try References.groups(wanted.addGroups ?? []), try References.groups(wanted.removeGroups ?? []))
         if wanted.excluded != nil {

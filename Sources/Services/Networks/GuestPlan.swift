@@ -19,6 +19,7 @@ struct GuestPlan {
         filter.isTrusted = interface.settings.isTrusted
         (filter.own, filter.shared) = (interface.settings.addresses.map(\.address), interface.settings.sharedAddresses)
         filter.firewall = ListChange(added: machine.firewall).applied(to: network?.firewall ?? [])
+        filter.lease = network.flatMap { Self.lease(of: interface, machine, in: $0) }
         if forbidden[interface.bridge] == nil {
             let reserved = ReservedAddresses(in: network, state)
             let held = state.addresses(outsideRangesOf: interface.bridge)
@@ -38,6 +39,20 @@ struct GuestPlan {
             filter.vlans[tag] = self.filter(of: carried, machine)
         }
         return filter
+    }
+
+    /// Nil unless the interface has an address in the subnet of the network's IPv4 range.
+    private static func lease(of interface: InterfaceRequirement, _ machine: VirtualMachine, in network: Network) -> DHCPLease? {
+        guard network.answersDHCP, let own = interface.settings.address(of: .v4), let subnet = network.range(of: .v4)?.subnet,
+            subnet.contains(own.address)
+        else { return nil }
+        let settings = machine.cloudInit ?? CloudInit(for: machine.name)
+        var lease = DHCPLease(own.address, in: subnet, of: network.id, hostName: settings.hostName)
+        lease.gateway = own.routed(in: network).gateway
+        lease.nameServers = (settings.nameServers.isEmpty ? network.nameServers : settings.nameServers).filter { $0.version == .v4 }
+        lease.searchDomains = settings.searchDomains.isEmpty ? network.searchDomains : settings.searchDomains
+        lease.mtu = network.mtu
+        return lease
     }
 
     /// Nil for a machine without cloud-init settings.

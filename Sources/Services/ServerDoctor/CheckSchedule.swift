@@ -7,8 +7,8 @@ struct CheckSchedule {
     static let retry = Duration.seconds(30)
     /// The time after which a check runs again that has passed or did not apply.
     static let review = Duration.seconds(3_600)
-    /// A disk can fill up within minutes.
-    static let storageReview = Duration.seconds(60)
+    /// A disk can fill up within minutes, and each new guest can need a DHCP service.
+    static let shortReview = Duration.seconds(60)
 
     private(set) var failures: [CheckResult] = []
     private var next: [ServerCheck: ContinuousClock.Instant] = [:]
@@ -25,8 +25,8 @@ struct CheckSchedule {
         let hadNoXen = failures.contains { $0.check == .xen }
         failures = failures.filter { !checks.contains($0.check) } + results.filter { $0.status == .failed }
         for check in checks {
-            next[check] =
-                now + (failures.contains { $0.check == check } ? Self.retry : check == .storage ? Self.storageReview : Self.review)
+            let review = check == .storage || check == .dhcp ? Self.shortReview : Self.review
+            next[check] = now + (failures.contains { $0.check == check } ? Self.retry : review)
         }
         // Some checks were skipped while Xen did not answer.
         if hadNoXen, !failures.contains(where: { $0.check == .xen }) { next = [:] }

@@ -1,6 +1,7 @@
 import APIDocuments
 import AgentPorts
 import Glibc
+import NetworkPorts
 import ServerEnvironment
 
 /// The checks of Xen and of the system around it.
@@ -56,6 +57,16 @@ struct HostChecks: Sendable {
         guard closed != up else { return .failed(.bridgeWithoutPort) }
         let finding = up.count == 1 ? "The bridge \(up[0]) is up." : "The bridges \(up.joined(separator: ", ")) are up."
         return .passed(.bridge, finding + (closed.isEmpty ? "" : " Without a network card: \(closed.joined(separator: ", "))."))
+    }
+
+    /// The agent looks at its DHCP services every two seconds, and starts them again. It leaves a file while that fails.
+    func dhcp() -> CheckResult {
+        guard let cause = SystemFile.text("\(server.root)\(DHCPFiles.folder)/\(DHCPFiles.fault)") else {
+            return .passed(.dhcp, "The agent reports no fault of a DHCP service.")
+        }
+        return .failed(
+            .dhcpFails, "\(ServerFault.dhcpFails.cause) \(cause)",
+            fix: "Run `apt-get install dnsmasq-base ethtool bubblewrap` and `modprobe -a veth nft_limit nft_fwd_netdev nft_dup_netdev`.")
     }
 
     /// The kernel lets the error grow to 16 s unless an NTP client corrects it. The flag STA_UNSYNC would not do: chrony may leave it set.

@@ -54,6 +54,7 @@ package struct ServerChecks: Sendable {
         case (.leaseHolder, .running) where !directory.isFounded: return [.skipped(.leaseHolder, "The server is in no pool yet.")]
         case (.leaseHolder, .running): return [await host.leaseHolder()]
         case (.bridge, _): return [await host.bridge()]
+        case (.dhcp, _): return [host.dhcp()]
         case (.clock, _): return [host.clock()]
         case (.importSandbox, _): return [await ImportCheck.run()]
         case (.backupTools, _): return [await host.backupTools()]

@@ -39,6 +39,7 @@ function changesOf(form, network) {
     addGroups: without(typed("groups"), former.groups),
     removeGroups: without(former.groups, typed("groups")),
     everyone: form.has("everyone") === Boolean(network?.everyone) ? undefined : form.has("everyone"),
+    dhcp: form.has("dhcp") === (network?.dhcp ?? true) ? undefined : form.has("dhcp"),
     ranges: changed("ranges"),
     excluded: changed("excluded"),
     // A range in another subnet would lose the gateway that the form still shows.
@@ -94,9 +95,10 @@ export function NetworkDialog({ network: shown, bridges = [], onDone, onClose })
         placeholder="10.0.20.50-250/24"
         help=${network
           ? "One for IPv4 and one for IPv6. Present interfaces keep their addresses. A guest with DHCP in a new range loses its traffic."
-          : "The pool gives out these addresses. One range for IPv4 and one for IPv6. Empty: guests use DHCP."}
+          : "The pool gives out these addresses. One range for IPv4 and one for IPv6. Empty: guests ask your DHCP server."}
       />
       <${Field} label="Left out" ...${list("excluded")} placeholder="10.0.20.60-69" help="The pool does not give out these addresses." />
+      <${Check} label="The pool answers DHCP for IPv4" name="dhcp" checked=${network?.dhcp ?? true} />
       <div class="pair">
         <${Field} label="Gateways" ...${list("gateways")} help="One for each range." />
         <${Field} label="DNS servers" ...${list("nameServers")} />

@@ -191,6 +191,7 @@ export function NetworkScreen({ name }) {
           ["Access", usersOf(network)],
           ["Addresses", ranges.length ? ranges : "No range"],
           ["Left out", network.ranges.flatMap(({ excluded }) => excluded ?? []).join(", ")],
+          ["DHCP", network.dhcp && network.ranges.some(({ range }) => !range.includes(":")) ? "The pool answers" : "Not by the pool"],
           ["Gateways", network.ranges.flatMap(({ gateway }) => gateway ?? []).join(", ")],
           ["DNS servers", network.nameServers.join(", ")],
           ["Search domains", network.searchDomains.join(", ")],

@@ -298,7 +298,7 @@ struct SpecTests {
         let db = try await machine("db", in: old)
         let tags = [try #require(TagSelector("env=prod"))]
         let network = """
-            {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"mtu": 1400, "everyone": true, "addGroups": ["shop"],
+            {"name": "lan", "kind": "vlan", "vlan": 20, "settings": {"mtu": 1400, "everyone": true, "dhcp": false, "addGroups": ["shop"],
             "searchDomains": ["example.org"],
             "excluded": ["10.0.20.60-69"],
             "ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "nameServers": ["10.0.20.2"], "firewall": {"add": ["tcp:80"]}}}

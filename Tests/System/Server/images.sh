@@ -29,7 +29,7 @@ ramdisk() {
 
 container() {
   debian --variant=apt --include=systemd-sysv,dbus,procps,iproute2,qemu-utils,bubblewrap,zstd,xorriso,restic,openssh-client,curl,libsqlite3-0 \
-    --include=exim4-daemon-light
+    --include=exim4-daemon-light,dnsmasq-base,ethtool,busybox
   mv "$root" "$image.new"
 }
 

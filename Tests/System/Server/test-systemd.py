@@ -31,6 +31,22 @@ BRIDGES = [
 ]
 
 
+def test_dhcp(server):
+    """An agent with a simulated Xen makes no devices. So a copy of its unit runs the agent's script for dnsmasq."""
+    project = pathlib.Path(__file__).resolve().parents[3]
+    source = (project / "Sources/Adapters/HostNetworks/DHCPSandbox.swift").read_text()
+    (server.root / "root/dhcp.sh").write_text(re.search(r'#"""(.*)"""#', source, re.S)[1])
+    (server.root / "root/ovmdh1.conf").write_text("dhcp-broadcast\nshared-network=dhcp,10.9.0.0\ndhcp-range=10.9.0.7,10.9.0.7,255.255.255.0\n")
+    settings = (project / "Deploy/ovm-agent.service").read_text().split("[Service]")[1].split("[Install]")[0]
+    (server.root / "etc/systemd/system/dhcp.service").write_text(
+        f"[Service]{settings}Type=oneshot\nExecStartPre=\nExecStopPost=\nExecStart=\n"
+        "ExecStart=/bin/bash /root/dhcp.sh ovmdh1 /root 169.254.64.1 0a:6f:76:6d:00:43 7304813\n")
+    server.shell("systemctl start dhcp || { cat ovmdh1.log; false; }; ip link set ovmdh1 up")
+    expect("lease of 10.9.0.7" in server.shell("busybox udhcpc -fnq -T 1 -t 20 -s /bin/true -i ovmdh1 2>&1"), True)
+    expect(server.shell("grep CapPrm /proc/$(pgrep -u 7304813)/status").split(), ["CapPrm:", "0" * 16])
+    server.shell("kill $(pgrep -u 7304813)")
+
+
 def test_witness(server, witness, packages):
     shutil.copy(next(packages.glob("ovm-witness_*.deb")), witness.root / "root")
     install = "dpkg --install --force-depends ovm-witness_*.deb"
@@ -77,6 +93,9 @@ def test(server, witness, packages):
         server.shell("mkdir -m 700 /var/lib/ovm; systemctl enable --now xen")
         server.shell("ovm pool bootstrap --name test --hypervisor simulated; ovm pool status")
         expect(sorted(re.findall(r"([0-9.]+:\d+) ", server.shell("ss -Hltn"))), ["10.77.0.1:4443", "10.77.0.1:8899"])
+
+    with step(server.name, "dnsmasq starts under the agent's restrictions, outlives the unit, and answers without a capability"):
+        test_dhcp(server)
 
     with step(server.name, "an image is imported into a new folder, and a machine is made from it"):
         server.shell("qemu-img create -q -f qcow2 small.qcow2 8M; qemu-io -c 'write -P 65 0 1M' small.qcow2")

@@ -18,7 +18,8 @@ set -euo pipefail
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash dash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
-  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap python3.11-minimal libpython3.11-stdlib)
+  restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap python3.11-minimal libpython3.11-stdlib
+  dnsmasq-base ethtool)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3|python3-.*|libpython3-.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -203,7 +204,7 @@ touch "$into/etc/mtab"
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
   bridge xen-netback xen-blkback loop dm-mod nf_tables nft_objref nft_meta_bridge)
 on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
-  xen-blkfront vxlan dm-snapshot dm-mirror nbd fuse)
+  xen-blkfront vxlan dm-snapshot dm-mirror nbd fuse veth nft_limit nft_fwd_netdev nft_dup_netdev)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name
@@ -248,6 +249,8 @@ for program in /usr/bin/{restic,ssh,setpriv,nice,env,unshare,mount,qemu-img,qemu
 # For the files of a backup target. The shell of BusyBox would prefer its own dd, which follows links. /usr/sbin comes first in the path.
 for program in /usr/bin/{dash,dd,mv,sync}; do copy $program; done
 ln -s ../bin/dash "$into/usr/sbin/sh"
+# For DHCP, which also needs the sandbox.
+for program in /usr/sbin/{dnsmasq,ethtool}; do copy $program; done
 # For the sandbox of an import.
 for program in /usr/bin/{bwrap,choom,prlimit}; do copy $program; done
 install -D "$into/usr/bin/bwrap" "$into/usr/libexec/bwrap"
@@ -303,6 +306,7 @@ pack | gzip -9n > "$out/guest.cpio.gz"
 cp -a "$into" "$work/wire"
 gcc -O2 -static -s -o "$work/wire/usr/bin/wire" "$lab/Guest/wire.c"
 strip -g -o "$work/wire/lib/modules/e1000.ko" "$(module e1000)"
+install -m 755 "$lab/Guest/lease" "$work/wire/usr/bin/"
 into=$work/wire pack | gzip -9n > "$out/guest-wire.cpio.gz"
 
 copy /usr/sbin/qemu-ga

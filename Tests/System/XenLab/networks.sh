@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Networks and the filters of guests on two emulated servers.
 #
-#   networks.sh PROGRAM [PART...]     the parts are filter, cables and hvm; all by default
+#   networks.sh PROGRAM [PART...]     the parts are filter, cables, dhcp and hvm; all by default
 #
 # Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
 #
 # `shop` is a VLAN, and `db` a private network. The guests `one` and `two` have eth0 in shop and eth1 in db. They record each marked frame
 # that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="filter cables hvm"
+parts=${*:2} all_parts="filter cables dhcp hvm"
 servers="1 2"
 export TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
@@ -154,6 +154,36 @@ if wants cables; then
   step "the guests and the VLAN are removed" 'pool vm stop near far --force --yes; pool vm delete far --yes
     refuses near network delete back
     pool vm delete near --yes; pool network delete back'
+fi
+
+# asks DEVICE: starts a DHCP client in the guest `plain`, and prints its lease.
+asks() {
+  inside plain "ip link set $1 up; busybox udhcpc -f -t 99 -i $1 -s /usr/bin/lease -p /tmp/$1.pid -O mtu -O staticroutes >> /tmp/$1.log 2>&1 &"
+  inside plain "until grep -s ^bound /tmp/$1.leases; do sleep 1; done"
+}
+# serves SERVER: both DHCP services there are connected to the guest.
+serves() {
+  in_dom0 "-$1" "until_true $PATIENCE '[ \$(ip -o link | grep -c ovmdh.*LOWER_UP) = 2 ] && [ \$(nft list ruleset | grep -c fwd.to..ovmdh) = 4 ]'"
+}
+# renews: both clients renew their leases, and none has to broadcast for that.
+renews() {
+  inside plain 'cd /tmp; for n in eth0 eth1; do : > $n.leases; : > $n.log; kill -USR1 $(cat $n.pid); until grep ^renew $n.leases; do sleep 1; done; done'
+  inside plain '! grep broadcasting /tmp/eth?.log'
+}
+
+if wants dhcp; then
+  needs "a guest without cloud-init starts" 'pool network create inner --private --range 10.8.0.0/24 --dns 10.8.0.2; ready inner 2
+    machine plain pvh ipv6.disable=1 "vif = [\"bridge=shop\", \"bridge=inner\"]"; pool vm firewall plain --allow tcp:7
+    pool vm nic set plain 0 --ip 10.0.20.71; pool vm nic set plain 1 --ip 10.8.0.71; starts plain 1; booted plain; serves 1'
+  needs "it gets its addresses by DHCP" 'asks eth0 | grep -x "bound 10.0.20.71/24 10.0.20.1 plain 1500"
+    asks eth1 | grep -x "bound 10.8.0.71/24 10.8.0.2 plain 1450"; renews'
+  step "it renews them after a migration" 'migrates plain 2; serves 2; renews | grep "renew 10.0.20.71/.*renew 10.8.0.71/"'
+  step "the pool sees a reserved address in use" 'inside plain "busybox arping -U -c2 -I eth0 10.0.20.71"
+    until_true $PATIENCE "pool vm show plain | grep \"seen 10.0.20.71\""'
+  step "it renews them without an agent" 'kill_agent 2; renews; start_agent 2; until_true $PATIENCE "pool network check shop"'
+  step "dnsmasq comes back after a kill" 'in_dom0 -2 "old=\$(cat /sys/class/net/ovmdh*/ifindex); kill -KILL \$(pidof dnsmasq)
+      for index in \$old; do until_true $PATIENCE \"! grep -qsx \$index /sys/class/net/*/ifindex\"; done"; serves 2; renews'
+  step "the guest is removed" 'pool vm stop plain --force; pool vm delete plain --yes; pool network delete inner'
 fi
 
 if wants hvm; then

@@ -29,7 +29,7 @@ enum NetworkCommands {
         keepGateways(of: network, without: changed.ranges, &state)
         let message = Message.networkWasSet(
             network: changed.name, isNew: isNew, everyone: changed.isForEveryone, groups: state.accountTable.names(of: changed.groups),
-            ranges: changed.ranges.map(\.description), rules: changed.firewall.map(\.description))
+            ranges: changed.ranges.map(\.description), rules: changed.firewall.map(\.description), silent: !changed.answersDHCP)
         state.context.note(.network, changed.name.text, isNew ? .networkCreated : .networkChanged, message)
     }
 
@@ -140,6 +140,7 @@ private struct NetworkReview {
             throw Refused(.invalidValue, .networkHasTooManyGroups(limit: NetworkLimits.groups))
         }
         network.isForEveryone = change.isForEveryone ?? former.isForEveryone
+        network.answersDHCP = change.answersDHCP ?? former.answersDHCP
         network.ranges = try ranges(of: former, change)
         network.nameServers = change.nameServers ?? former.nameServers
         if let fault = CloudInit.fault(ofNameServers: network.nameServers) { throw Refused(.invalidValue, fault) }

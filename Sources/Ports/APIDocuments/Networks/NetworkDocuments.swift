@@ -10,6 +10,7 @@ package struct NetworkDocument: PageElement {
     package var mtu: Int?
     package var groups: [String]
     package var everyone: Bool
+    package var dhcp = true
     package var ranges: [AddressRangeDocument]
     package var nameServers: [String]
     package var searchDomains: [String]
@@ -33,8 +34,9 @@ package struct NetworkDocument: PageElement {
             Field("mtu", .whole(NetworkLimits.mtus), "The largest packet, in bytes; absent for the kind `bridge`."),
             Field("groups", .groupName, "The groups whose machines may use it. A user sees only the own groups."),
             Field("everyone", "Whether all machines may use it."),
+            Field("dhcp", "Whether the pool answers DHCP, if the network has an IPv4 range."),
             Field("ranges", "The addresses that the pool gives out. Without a range, guests use DHCP or a chosen address."),
-            Field("nameServers", .ipAddress, "The name servers that guests with cloud-init get."),
+            Field("nameServers", .ipAddress, "The name servers that guests get."),
             Field("searchDomains", .searchDomain, "The domains in which guests look for short names."),
             Field("firewall", .firewallRule, "The open ports of all its guests. The rules of a machine add to them."),
             Field("servers", "Its state on each server that can run machines."),
@@ -164,6 +166,7 @@ package struct NetworkSettingsRequest: APIObject {
     package var addGroups: [String]?
     package var removeGroups: [String]?
     package var everyone: Bool?
+    package var dhcp: Bool?
     package var ranges: [String]?
     package var excluded: [String]?
     package var gateways: [String]?
@@ -185,12 +188,13 @@ package struct NetworkSettingsRequest: APIObject {
                 "removeGroups", .groupName, count: 0...NetworkLimits.groups,
                 "Groups that can no longer add interfaces to it. Their present interfaces stay."),
             Field("everyone", "Whether all machines may use it."),
+            Field("dhcp", "Whether the pool answers DHCP, if the network has an IPv4 range. A new network does."),
             Field(
                 "ranges", .addressRange, count: 0...2,
                 "The addresses to give out, one range for each IP version. Present interfaces keep their addresses."),
             Field("excluded", .addressSpan, count: 0...NetworkLimits.exclusions, "All addresses that the ranges leave out."),
             Field("gateways", .ipAddress, count: 0...2, "The router of each range. It may be outside the subnet."),
-            Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The name servers that guests with cloud-init get."),
+            Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The name servers that guests get."),
             Field("searchDomains", .searchDomain, count: 0...DomainName.searchDomains, "The domains in which guests look for short names."),
             Field("firewall", "The open ports of all its guests."),
         ])

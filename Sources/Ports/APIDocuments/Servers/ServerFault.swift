@@ -3,6 +3,7 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case xen
     case domain0Memory = "dom0-memory"
     case bridge
+    case dhcp
     case clock
     case ports
     case importSandbox = "import-sandbox"
@@ -20,6 +21,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case noBridge = "no-bridge"
     case bridgeDown = "bridge-down"
     case bridgeWithoutPort = "bridge-without-port"
+    case dhcpFails = "dhcp-fails"
     case clockNotSynchronised = "clock-not-synchronised"
     case clockUnreadable = "clock-unreadable"
     case portUnavailable = "port-unavailable"
@@ -40,6 +42,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .xenUnavailable: .xen
         case .domain0MemoryNotFixed: .domain0Memory
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
+        case .dhcpFails: .dhcp
         case .clockNotSynchronised, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
@@ -59,6 +62,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .noBridge: "The server has no bridge, so its virtual machines can have no network."
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
+        case .dhcpFails: "The server does not answer DHCP in a network, so guests that boot there get no address."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
         case .clockUnreadable: "The state of the clock cannot be read."
         case .portUnavailable: "The agent cannot listen on one of its ports."
@@ -91,6 +95,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
             /usr/share/doc/ovm/docs/first-steps/install.md.
             """
+        case .dhcpFails:
+            "Run `apt-get install dnsmasq-base ethtool bubblewrap`. If they are installed, run `ovm doctor` on the server to find the cause."
         case .bridgeWithoutPort:
             "Name the network card after `bridge_ports` in /etc/network/interfaces, and reboot. `ip -brief link` lists the cards."
         case .bridgeDown:

@@ -130,7 +130,7 @@ enum NetworkWords {
         .networkWasDeleted: "Network {network} was deleted.",
         .networkWasSet: """
         Network {network} was {isNew?created|changed}. It is for {everyone?everyone|{groups?{groups:and}|no group}}.{ranges? It gives \
-        out {ranges:and}.}{rules? Its firewall allows {rules}.}
+        out {ranges:and}.}{silent? It does not answer DHCP.}{rules? Its firewall allows {rules}.}
         """,
         .newSubnetNeedsGateway: """
         The gateway {gateway} belongs to the former subnet. => Give the gateway of the new range too, or remove the gateway[, with \

@@ -25,6 +25,7 @@ package enum NetworkText {
         list.add("kind", kind(of: network))
         if network.kind != "bridge" { list.add("bridge on the servers", network.bridge) }
         list.add("for", users(of: network))
+        if network.ranges.contains(where: { !$0.range.contains(":") }) { list.add("DHCP", network.dhcp ? "the pool answers" : "off") }
         list.add("MTU", network.mtu.map(String.init))
         let ranges = network.ranges.map { "\($0.range)\($0.gateway.map { ", gateway \($0)" } ?? ""), \($0.used) of \($0.size) in use" }
         list.add("range", ranges.isEmpty ? ["none: guests use DHCP, or a chosen address"] : ranges)

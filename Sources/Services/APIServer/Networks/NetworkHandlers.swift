@@ -121,6 +121,7 @@ extension NetworkDocument {
             machineCount: machines)
         mtu = network.mtu
         if case .vlan(let tag, let device) = network.kind { (vlan, uplink) = (tag, device.text) }
+        dhcp = network.answersDHCP
     }
 
     init(complete network: Network, _ state: PoolView) {

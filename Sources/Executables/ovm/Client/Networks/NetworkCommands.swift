@@ -29,7 +29,7 @@ struct NetworkCommands: AsyncParsableCommand {
         var exclude: [NameListArgument] = []
         @Option(help: ArgumentHelp("The router of a range. One for each IP version, or `none`.", valueName: "address"))
         var gateway: [NameListArgument] = []
-        @Option(help: ArgumentHelp("The name servers that guests with cloud-init get, or `none`.", valueName: "address,address"))
+        @Option(help: ArgumentHelp("The name servers that guests get, or `none`.", valueName: "address,address"))
         var dns: [NameListArgument] = []
         @Option(help: ArgumentHelp("The domains in which guests look for short names, or `none`.", valueName: "domain,domain"))
         var searchDomain: [NameListArgument] = []
@@ -39,6 +39,8 @@ struct NetworkCommands: AsyncParsableCommand {
         var group: [NameListArgument] = []
         @Flag(inversion: .prefixedNo, help: "Let all machines use the network.")
         var everyone: Bool?
+        @Flag(inversion: .prefixedNo, help: "Answer DHCP for the IPv4 range (the default). With --no-dhcp, your own server can answer.")
+        var dhcp: Bool?
 
         var request: NetworkSettingsRequest {
             var request = NetworkSettingsRequest()
@@ -49,6 +51,7 @@ struct NetworkCommands: AsyncParsableCommand {
             request.searchDomains = searchDomain.values()
             request.mtu = mtu
             request.everyone = everyone
+            request.dhcp = dhcp
             request.addGroups = group.isEmpty ? nil : group.names
             return request
         }
@@ -172,7 +175,8 @@ struct NetworkCommands: AsyncParsableCommand {
 
         func validate() throws {
             guard settings.request != NetworkSettingsRequest() || !removeGroup.isEmpty else {
-                throw ValidationError("Nothing to change. Add --group, --remove-group, --everyone, --range, --gateway, --dns or --mtu.")
+                throw ValidationError(
+                    "Nothing to change. Add --group, --remove-group, --everyone, --range, --gateway, --dhcp, --dns or --mtu.")
             }
         }
 

@@ -1,0 +1,80 @@
+import Glibc
+import NetworkPorts
+import PoolModel
+
+/// Starts and ends dnsmasq. Its network namespace has only one end of a veth pair, so the other end exists as long as dnsmasq lives.
+struct DHCPSandbox {
+    let folder: String
+    let programs: Programs
+
+    /// Changes with an upgrade of dnsmasq or of the sandbox.
+    static var version: String {
+        var status = stat()
+        _ = stat("/usr/sbin/dnsmasq", &status)
+        return "\(status.st_mtim.tv_sec) \(script)"
+    }
+
+    /// The devices of all services that were started, and not stopped.
+    var devices: [String] { WholeFile.names(in: folder).filter { $0.hasSuffix(".conf") }.map { String($0.dropLast(5)) } }
+
+    /// Returns when dnsmasq listens. Its device is still down.
+    func start(_ plan: DHCPPlan) throws(NetworkError) {
+        try WholeFile.write(plan.configuration, to: "\(folder)/\(plan.device).conf", mode: 0o600)
+        let arguments = ["-c", Self.script, "dhcp", plan.device, folder, plan.server.description, DHCPPlan.mac, String(Link.ownGroup)]
+        guard programs.attempt("bash", arguments, timeout: .seconds(30)) == nil else { return }
+        let reason = WholeFile.read("\(folder)/\(plan.device).log")?.split(separator: "\n").first ?? "no output"
+        throw NetworkError("dnsmasq has not started (\(reason.prefix(160))).")
+    }
+
+    func stop(_ device: String) {
+        let files = "\(folder)/\(device)"
+        // The end of the sandbox's first process ends all others. Another program may have its number by now.
+        let line = WholeFile.read("\(files).process")?.split(separator: "\n").first { $0.split(separator: "\"").contains("child-pid") }
+        if let line, let process = Int32(String(line.filter(\.isNumber))), Self.arguments(of: process).contains("\(files).conf") {
+            kill(process, SIGKILL)
+        }
+        // The kernel would delete the device a moment later.
+        programs.attempt("ip", ["link", "delete", "dev", device], timeout: .seconds(30))
+        for suffix in ["process", "filter", "log", "conf"] { unlink("\(files).\(suffix)") }
+    }
+
+    private static func arguments(of process: Int32) -> [String] {
+        let descriptor = open("/proc/\(process)/cmdline", O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return [] }
+        defer { close(descriptor) }
+        var bytes = [UInt8](repeating: 0, count: 4_096)
+        guard read(descriptor, &bytes, 4_096) > 0 else { return [] }
+        return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// test-systemd.py runs this text under the agent's unit. `ethtool` makes the kernel compute the checksums, which older clients check.
+    private static let script = #"""
+        set -eu
+        device=$1 files=$2/$1 address=$3 mac=$4 group=$5
+        # The sandbox outlives this script, so it must not hold the pipes of the agent.
+        exec >"$files.log" 2>&1 </dev/null
+        # A seccomp filter: capset and prctl(PR_SET_KEEPCAPS) succeed, and do nothing. So dnsmasq loses all capabilities with its user.
+        filter='\x20\0\0\0\0\0\0\0'   # load the number of the call
+        filter+='\x15\0\3\0\x7e\0\0\0' # capset: go to "return 0"
+        filter+='\x15\0\0\3\x9d\0\0\0' # not prctl: go to "allow"
+        filter+='\x20\0\0\0\x10\0\0\0' # load the first argument
+        filter+='\x15\0\0\1\x08\0\0\0' # not PR_SET_KEEPCAPS: go to "allow"
+        filter+='\6\0\0\0\0\0\5\0'     # return 0
+        filter+='\6\0\0\0\0\0\xff\x7f' # allow
+        printf "$filter" >"$files.filter"
+        # All answers go to one neighbor that does not exist. The rules outside find the guest, so this side never asks by ARP.
+        exec unshare --net bash -ec 'ip -batch - <<<"$0"; ethtool -K dhcp tx off >/dev/null; exec "$@" 3<&-' "
+          link add dhcp address $mac type veth peer name $device group $group netns /proc/self/fd/3
+          link set dhcp up
+          address add $address/32 dev dhcp
+          neighbor add 169.254.0.1 lladdr fe:ff:ff:ff:ff:ff dev dhcp
+          route add default via 169.254.0.1 dev dhcp onlink" \
+          bwrap --unshare-pid --unshare-ipc --new-session --info-fd 4 --seccomp 5 --cap-drop ALL --cap-add CAP_NET_ADMIN \
+          --cap-add CAP_NET_RAW --cap-add CAP_NET_BIND_SERVICE --cap-add CAP_SETUID --cap-add CAP_SETGID \
+          --ro-bind /usr /usr --symlink usr/lib /lib --symlink usr/lib64 /lib64 --dev-bind /dev/null /dev/null \
+          --dev-bind /dev/urandom /dev/urandom --file 6 /etc/passwd --file 7 /etc/group \
+          --ro-bind "$files.conf" /etc/dnsmasq.conf --remount-ro / \
+          /usr/sbin/dnsmasq --user=dhcp --group=dhcp --port=0 --pid-file= --leasefile-ro --no-ping --no-hosts --no-resolv \
+          3</proc/self/ns/net 4>"$files.process" 5<"$files.filter" 6<<<"dhcp:x:$group:$group::/:" 7<<<"dhcp:x:$group:"
+        """#
+}

@@ -1,0 +1,75 @@
+import Glibc
+import NetworkPorts
+import PoolModel
+
+/// Keeps one dnsmasq for each network in which a guest of this server has a lease. The alias of its device has a hash of its settings.
+struct DHCPServices {
+    private static let retry = Duration.seconds(10)
+    /// The filters wait during a pass, so a pass starts only so many services.
+    private static let startsInPass = 8
+
+    private let programs: Programs
+    private let sandbox: DHCPSandbox
+    private var failedStarts: [NetworkID: (time: ContinuousClock.Instant, error: NetworkError)] = [:]
+    private var starts = 0
+
+    init(paths: LinuxNetworks.Paths) {
+        programs = Programs(folders: paths.programs)
+        sandbox = DHCPSandbox(folder: paths.dhcp, programs: programs)
+    }
+
+    /// A service that fails leaves its cause in a file. The call throws only if it cannot write that file.
+    mutating func keep(_ filters: [PortFilter], ports: [PortFilters.Port], links: Links) throws(NetworkError) {
+        var plans: [NetworkID: DHCPPlan] = [:]
+        for filter in filters {
+            guard var lease = filter.lease else { continue }
+            // A bridge may have large frames only for the storage of its server.
+            if lease.mtu == nil { lease.mtu = links[filter.bridge].map { min($0.mtu, 1_500) } }
+            plans[lease.network, default: DHCPPlan(network: lease.network)].leases[filter.address] = lease
+        }
+        let present = links.all.filter(\.isOfDHCP).map(\.name) + sandbox.devices
+        for device in Set(present).subtracting(plans.values.map(\.device)) { sandbox.stop(device) }
+        failedStarts = failedStarts.filter { plans[$0.key] != nil }
+        starts = 0
+        var failure: NetworkError?
+        // In a fixed order, a few networks that keep changing could use up the starts of each pass.
+        for plan in plans.values.shuffled() {
+            do throws(NetworkError) {
+                if let link = try running(plan, links[plan.device]) { try connect(plan, link, to: ports) }
+            } catch { failure = error }
+        }
+        let file = "\(sandbox.folder)/\(DHCPFiles.fault)"
+        if let failure { try WholeFile.write(failure.message, to: file, mode: 0o600) } else { unlink(file) }
+    }
+
+    /// Returns the device of a service with these settings. Nil if the service must wait for the next pass.
+    private mutating func running(_ plan: DHCPPlan, _ link: Link?) throws(NetworkError) -> Link? {
+        guard link?.isOwn != false else {
+            throw NetworkError("The server has a device \(plan.device) that the agent has not made. Rename or delete that device.")
+        }
+        let stamp = StampedRules(template: DHCPSandbox.version + plan.configuration).stamp
+        if link?.alias == stamp { return link }
+        if let failed = failedStarts[plan.network], ContinuousClock.now < failed.time + Self.retry { throw failed.error }
+        guard starts < Self.startsInPass else { return nil }
+        starts += 1
+        sandbox.stop(plan.device)
+        do throws(NetworkError) { try sandbox.start(plan) } catch {
+            failedStarts[plan.network] = (ContinuousClock.now, error)
+            throw error
+        }
+        NetworkDevices.disableIPv6(on: plan.device)
+        try programs.run("ip", ["link", "set", "dev", plan.device, "arp", "off", "alias", stamp])
+        return try LinkReader().links()[plan.device]
+    }
+
+    /// The device goes up only with its barrier.
+    private func connect(_ plan: DHCPPlan, _ link: Link, to ports: [PortFilters.Port]) throws(NetworkError) {
+        let rules = plan.rules(for: ports, index: link.index)
+        if try TableReader().stamp(table: PortRules.prefix + link.name, chain: "guard") != rules.stamp { try programs.load(rules.text) }
+        if !link.isUp { try programs.run("ip", ["link", "set", "dev", link.name, "up"]) }
+    }
+}
+
+extension Link {
+    var isOfDHCP: Bool { isOwn && name.hasPrefix(DHCPPlan.devicePrefix) }
+}
