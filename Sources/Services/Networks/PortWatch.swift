@@ -117,7 +117,8 @@ package actor PortWatch {
             var news = port
             // The guest cannot use another address of an IP version for which it has a fixed one.
             news.seen.removeAll { seen in
-                filter.shared.contains(seen) || filter.own.contains { filter.isTrusted ? $0 == seen : $0.version == seen.version }
+                let isImpossible = !filter.isTrusted && !filter.own.contains(seen) && filter.own.contains { $0.version == seen.version }
+                return isImpossible || filter.shared.contains(seen)
             }
             if news.seen.isEmpty { news.seen = record.seen }
             return news == record ? nil : news

@@ -109,7 +109,7 @@ extension MachineInterfaceDocument {
         addresses = fixed.map(\.description)
         gateways = fixed.compactMap(\.gateway).map(\.description)
         sharedAddresses = interface.settings.sharedAddresses.map(\.description)
-        seenAddresses = port.seen.map(\.description)
+        seenAddresses = machine.seenAddresses(of: interface).map(\.description)
         networkFirewall = (network?.firewall ?? []).map(\.description)
         dropped = isRunning ? port.dropped.map(\.rawValue) : []
         if interface.settings.setsOwnAddress { ownAddress = true }

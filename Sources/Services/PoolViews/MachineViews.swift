@@ -42,6 +42,8 @@ extension MachineDocument {
         addresses = known.isEmpty ? nil : known.map(\.description)
         let fixed = machine.requirements.interfaces.flatMap(\.settings.addresses)
         fixedAddresses = fixed.isEmpty ? nil : fixed.map(\.address.description)
+        let reserved = machine.requirements.interfaces.flatMap { machine.reservedAddresses(of: $0) }
+        reservedAddresses = reserved.isEmpty ? nil : reserved.map(\.description)
         sshUser = machine.cloudInit.flatMap { $0.keys.isEmpty ? nil : $0.user }
         (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
     }
@@ -134,7 +136,22 @@ extension PoolView {
 extension VirtualMachine {
     /// The addresses of an interface, the most reliable ones first.
     package func addresses(of interface: InterfaceRequirement) -> [IPAddress] {
-        interface.settings.allAddresses + (interface.address.map { port($0).seen } ?? [])
+        ListChange(added: seenAddresses(of: interface)).applied(to: interface.settings.allAddresses)
+    }
+
+    /// Omits an address that the filter would drop now. The interface had it in a former network.
+    func seenAddresses(of interface: InterfaceRequirement) -> [IPAddress] {
+        guard let address = interface.address else { return [] }
+        return port(address).seen.filter { seen in
+            guard !interface.settings.isTrusted, let own = interface.settings.address(of: seen.version) else { return true }
+            return own.address == seen
+        }
+    }
+
+    /// The fixed addresses that the guest was not seen to use.
+    func reservedAddresses(of interface: InterfaceRequirement) -> [IPAddress] {
+        let seen = seenAddresses(of: interface)
+        return interface.settings.addresses.map(\.address).filter { !seen.contains($0) }
     }
 
     /// The fixed addresses of all interfaces, then those that its guest was seen to use, then the shared ones.
@@ -142,6 +159,6 @@ extension VirtualMachine {
         let interfaces = requirements.interfaces
         guard !ports.isEmpty || interfaces.contains(where: { $0.settings != InterfaceSettings() }) else { return [] }
         let (fixed, shared) = (interfaces.flatMap(\.settings.addresses).map(\.address), interfaces.flatMap(\.settings.sharedAddresses))
-        return ListChange(added: interfaces.compactMap(\.address).flatMap { port($0).seen } + shared).applied(to: fixed)
+        return ListChange(added: interfaces.flatMap { seenAddresses(of: $0) } + shared).applied(to: fixed)
     }
 }

@@ -33,3 +33,10 @@ export function addressFinder(word) {
     return all.includes(wanted) ? wanted : all.find((address) => address?.includes(wanted));
   };
 }
+
+/**
+ * The IP addresses of a machine. One that its guest was not seen to use is only reserved.
+ * @param {{ addresses?: string[], reservedAddresses?: string[] }} machine
+ */
+export const markedAddresses = ({ addresses = [], reservedAddresses = [] }) =>
+  addresses.map((address) => (reservedAddresses.includes(address) ? `${address} (reserved)` : address));

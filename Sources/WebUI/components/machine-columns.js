@@ -1,5 +1,6 @@
 // The columns of the list of machines. People choose them, and the browser keeps the choice.
 import { html, useState } from "../base/preact.js";
+import { markedAddresses } from "../base/addresses.js";
 import { part } from "../base/api.js";
 import { hasConsole, hasDisplay } from "../base/screen-pictures.js";
 import { duration, size } from "../base/words.js";
@@ -43,10 +44,12 @@ export const machineColumns = ({ shareOf, isPast }) => [
   { id: "status", title: "Status", width: [90, 1.4], sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
   {
     id: "address", title: "Address", width: [124, 1.3], rank: 1, isOnPhone: true,
-    draw: ({ addresses }) =>
-      addresses?.length
-        ? html`<span title=${addresses.join(", ")}>${addresses[0]}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`
-        : undefined,
+    draw: ({ addresses, reservedAddresses }) => {
+      if (!addresses?.length) return undefined;
+      const first = reservedAddresses?.includes(addresses[0]) ? html`<i>${addresses[0]}</i>` : addresses[0];
+      const title = markedAddresses({ addresses, reservedAddresses }).join(", ");
+      return html`<span title=${title}>${first}${addresses.length > 1 && ` +${addresses.length - 1}`}</span>`;
+    },
   },
   { id: "server", title: "Server", width: [64, 0.8], rank: 2, sort: true, draw: (machine) => words(machine.server) },
   { id: "cpu", title: "CPU use", width: [78], rank: 3, sort: true, kind: "number", draw: (machine) => drawShare(shareOf(machine)) },

@@ -139,7 +139,7 @@ function MoveDialog({ machine, entry, position, onClose }) {
 /** @param {Partial<API.MachineInterface>} entry */
 const describe = ({ addresses, gateways, sharedAddresses, seenAddresses, mac, ownAddress, unplugged, vlans }) => [
   unplugged && "Unplugged",
-  addresses?.length && `${addresses.join(", ")}${gateways?.length ? `, gateway ${gateways.join(", ")}` : ""}`,
+  addresses?.length && `Reserved: ${addresses.join(", ")}${gateways?.length ? `, gateway ${gateways.join(", ")}` : ""}`,
   sharedAddresses?.length && `Shared: ${sharedAddresses.join(", ")}`,
   seenAddresses?.length && `Seen: ${seenAddresses.join(", ")}`,
   ownAddress && "The guest sets its own address",

@@ -1,5 +1,6 @@
 // The facts in the first tab of a machine's page, with the picture of its screen. A click on a figure opens the form that changes it.
 import { html } from "../base/preact.js";
+import { markedAddresses } from "../base/addresses.js";
 import { get, part } from "../base/api.js";
 import { hasConsole } from "../base/screen-pictures.js";
 import { useSession } from "../base/session.js";
@@ -56,7 +57,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
         <${Facts}
           facts=${[
             ["Server", machine.server && html`<a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>`],
-            ["Address", machine.addresses?.map((address) => html`<div key=${address}>${address}</div>`)],
+            ["Address", machine.addresses && markedAddresses(machine).map((address) => html`<div key=${address}>${address}</div>`)],
             ["Uptime", isUp ? html`<${Age} at=${machine.bootedAt} />` : undefined],
             ["Memory", changeable("memoryMiB", size(machine.requirements.memoryMiB))],
             ["Virtual CPUs", changeable("virtualCPUs", machine.requirements.virtualCPUs)],

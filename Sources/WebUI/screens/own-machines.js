@@ -1,5 +1,6 @@
 // The first screen of an account that sees only a part of the pool: its machines, and the limits of its groups.
 import { html } from "../base/preact.js";
+import { markedAddresses } from "../base/addresses.js";
 import { mainAction, useRequests } from "../base/actions.js";
 import { get, part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
@@ -51,7 +52,7 @@ const COLUMNS = [
     note: ({ requirements }) => `${size(requirements.memoryMiB)} · ${count(requirements.virtualCPUs, "CPU")}`,
   },
   { id: "status", title: "Status", draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
-  { title: "Address", draw: ({ addresses }) => addresses?.[0] },
+  { title: "Address", draw: (machine) => markedAddresses(machine)[0] },
 ];
 
 /** @param {API.Machine} machine */

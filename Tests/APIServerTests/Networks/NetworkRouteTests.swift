@@ -194,6 +194,7 @@ import Testing
         #expect(try edited.document(MachineDocument.self).fixedAddresses == ["10.0.20.50"])
         let emptied = try await scene.send("PATCH", "/v1/vms/a", #"{"configuration": "name = 'a'\nvif = []"}"#)
         #expect(try edited.warningCodes().isEmpty && emptied.warningCodes() == [Message.fixedAddressesChanged.code], "\(emptied.text)")
+        #expect(try edited.document(MachineDocument.self).reservedAddresses == ["10.0.20.50"])
     }
 
     @Test("the check names the one server that hears nobody, and tells a small MTU from a missing VLAN")

@@ -51,7 +51,7 @@ package struct MachineInterfaceDocument: APIObject {
             Field("addresses", .networkAddress, "The fixed addresses with their prefix lengths, one for each IP version."),
             Field("gateways", .ipAddress, "The routers of these addresses."),
             Field("sharedAddresses", .ipAddress, "Further addresses that the guest may use."),
-            Field("seenAddresses", .ipAddress, "Other addresses that the guest was last seen to use, or that its tools report."),
+            Field("seenAddresses", .ipAddress, "The addresses that the guest was last seen to use, or that its tools report."),
             Field("networkFirewall", .firewallRule, "The firewall rules of its network."),
             Field("dropped", .words(Forgery.allCases.map(\.rawValue)), "The kinds of forged frames that the filter has dropped lately."),
             Field("filter", .words(["protected", "trusted", "unprotected"]), "Only a protected guest cannot forge frames."),

@@ -28,6 +28,7 @@ package struct MachineDocument: PageElement {
     package var interfaces: [MachineInterfaceDocument]?
     package var addresses: [String]?
     package var fixedAddresses: [String]?
+    package var reservedAddresses: [String]?
     package var sshUser: String?
     package var firewall: [String]?
     package var cloudInit: CloudInitDocument?
@@ -102,6 +103,8 @@ package struct MachineDocument: PageElement {
                 """),
             Field(
                 "fixedAddresses", .ipAddress, "Those of `addresses` that the pool has given to its interfaces; absent if there are none."),
+            Field(
+                "reservedAddresses", .ipAddress, "Those of `fixedAddresses` that the guest was not seen to use; absent if there are none."),
             Field("sshUser", .guestUser, "The account in the guest that cloud-init gives SSH keys; absent if there are no keys."),
             Field("firewall", .firewallRule, "The machine's own firewall rules. Only in the answer about a single machine."),
             Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),

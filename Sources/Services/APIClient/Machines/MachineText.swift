@@ -25,7 +25,9 @@ package enum MachineText {
                 preferred(machine), machine.task.map(String.init) ?? "", machine.owner ?? "", machine.group ?? "",
                 machine.intent, String(machine.tagCount), String(machine.epoch), String(machine.id), machine.uuid,
             ]
-            let (addresses, rest) = ((machine.addresses ?? []).prefix(2), (machine.addresses?.count ?? 0) - 2)
+            let reserved = machine.reservedAddresses ?? []
+            let addresses = (machine.addresses ?? []).prefix(2).map { reserved.contains($0) ? "\($0)(reserved)" : $0 }
+            let rest = (machine.addresses?.count ?? 0) - 2
             if hasAddresses { cells.insert(addresses.joined(separator: ",") + (rest > 0 ? ",+\(rest)" : ""), at: 3) }
             if hasProtection { cells.append(ProtectionText.cell(of: machine.protection)) }
             table.add(hasBlockedReasons ? cells + [machine.wholeBlockedReason ?? ""] : cells)

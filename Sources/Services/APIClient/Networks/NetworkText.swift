@@ -67,11 +67,12 @@ package enum NetworkText {
 
     // MARK: Guests
 
-    /// `02:5c:1e:00:00:01 on shop, 10 Mb/s, 10.0.20.50/24 via 10.0.20.1`
+    /// `02:5c:1e:00:00:01 on shop, 10 Mb/s, reserved 10.0.20.50/24 via 10.0.20.1, seen 10.0.20.50`
     static func line(of interface: MachineInterfaceDocument) -> String {
         var parts = ["\(interface.mac) on \(interface.bridge)", QuantityText.rate(kilobits: interface.rateKbps)]
         parts += (interface.addresses ?? []).map { address in
-            address + ((interface.gateways ?? []).first { $0.contains(":") == address.contains(":") }.map { " via \($0)" } ?? "")
+            let route = (interface.gateways ?? []).first { $0.contains(":") == address.contains(":") }.map { " via \($0)" } ?? ""
+            return "reserved \(address)\(route)"
         }
         parts += (interface.sharedAddresses ?? []).map { "also \($0)" } + (interface.seenAddresses ?? []).map { "seen \($0)" }
         if let filter = interface.filter, filter != "protected" { parts.append(filter) }
