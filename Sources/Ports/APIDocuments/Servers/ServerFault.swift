@@ -96,7 +96,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             /usr/share/doc/ovm/docs/first-steps/install.md.
             """
         case .dhcpFails:
-            "Run `apt-get install dnsmasq-base ethtool bubblewrap`. If they are installed, run `ovm doctor` on the server to find the cause."
+            "Run `apt-get install dnsmasq-base ethtool bubblewrap`. If that does not help, run `ovm doctor` on the server."
         case .bridgeWithoutPort:
             "Name the network card after `bridge_ports` in /etc/network/interfaces, and reboot. `ip -brief link` lists the cards."
         case .bridgeDown:
