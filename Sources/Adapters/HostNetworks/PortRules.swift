@@ -72,6 +72,8 @@ struct PortRules {
             first.append(isOutgoing ? "ether type 8021q vlan id { \(tags) } accept" : "meta mark \(Self.vlanMark) accept")
         }
         if tag != nil || !filter.vlans.isEmpty { first.append("ether type { 8021q, 8021ad } drop") }
+        let barriers = DHCPPlan.barriers(of: filter)
+        first += isOutgoing ? barriers.outgoing : barriers.incoming
         return chain(isOutgoing ? "out" : "in", first + rules)
     }
 
