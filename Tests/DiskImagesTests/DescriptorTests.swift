@@ -110,8 +110,8 @@ struct DescriptorTests {
         #expect(machine.firmware == .uefi && machine.system == .windows && machine.uuid?.description == uuid)
         #expect(machine.interfaces.dropFirst() == [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ")])
         let expected: Set<ImportOmission> = [
-            .init(.secureBoot), .init(.setting, "nestedHVEnabled"), .init(.licence), .init(.disconnected, "2"), .init(.device, "Floppy"),
-            .init(.tpm), .init(.disk, "LUN"),
+            .init(.secureBoot), .init(.setting, "nestedHVEnabled"), .init(.licence), .init(.disconnected, "2"), .init(.accessory, "Floppy"),
+            .init(.tpm, "tpm"), .init(.disk, "LUN"),
         ]
         #expect(Set(machine.omissions) == expected)
     }

@@ -190,7 +190,7 @@ struct ForeignPackageTests {
                     "VBDs": list("Ref:2", "Ref:3"), "VIFs": list("Ref:5"), "VTPMs": list("Ref:9"),
                 ]),
             Self.record("VBD", "Ref:2", ["type": "CD", "userdevice": "3", "VDI": "OpaqueRef:NULL"]),
-            Self.record("VBD", "Ref:3", ["type": "Disk", "userdevice": "0", "VDI": "Ref:4"]),
+            Self.record("VBD", "Ref:3", ["type": "Disk", "userdevice": "4", "VDI": "Ref:4"]),
             Self.record("VDI", "Ref:4", ["virtual_size": "8388608"]),
             Self.record("VIF", "Ref:5", ["MAC": "6a:1b:00:00:00:01", "network": "Ref:6"]),
             Self.record("network", "Ref:6", ["name_label": "LAN"]),
@@ -221,7 +221,8 @@ struct ForeignPackageTests {
         let machine = try #require(found.machine)
         #expect(found.disks == [disk] && machine.drives == [""] && machine.firmware == .uefi && machine.domainType == nil)
         #expect(machine.name == "mail" && machine.memory.count == 1_024 && machine.virtualCPUs == 2 && machine.uuid != nil)
-        #expect(machine.interfaces == [.init(network: "LAN", address: 0x6A1B_0000_0001)] && machine.omissions.contains(.init(.tpm)))
+        #expect(machine.interfaces == [.init(network: "LAN", address: 0x6A1B_0000_0001)] && machine.omissions.contains(.init(.tpm, "tpm")))
+        #expect(machine.devices == ["xvde"])
     }
 
     @Test(

@@ -53,8 +53,12 @@ struct ImportCommandTests {
         let trial = try ovm("vm", "import", folder, "--dry-run", "--map-network", "VM Network=xenbr0")
         let before = try ovm("vm", "show", "erp")
         // The kept upload has the former descriptor.
-        try (files["erp.vmx", default: ""] + "\nnumvcpus = 2").write(toFile: "\(folder)/erp.vmx", atomically: true, encoding: .utf8)
-        let made = try ovm("vm", "import", folder, "--map-network", "VM Network=xenbr0")
+        try (files["erp.vmx", default: ""] + "\nnumvcpus = 2\nserial0.present = TRUE").write(
+            toFile: "\(folder)/erp.vmx", atomically: true, encoding: .utf8)
+        try disk.write(to: URL(filePath: "\(folder)/old.img"))
+        #expect(try ovm("vm", "import", folder).errors.contains("--leave-out=old.img"))
+        let made = try ovm(
+            "vm", "import", folder, "--map-network", "VM Network=xenbr0", "--leave-out=old.img", "--leave-out", "serial0")
         let machine = try ovm("vm", "show", "erp", "-o", "json")
         let stored = try ovm("disk", "show", "erp-disk1", "-o", "json")
 

@@ -40,8 +40,10 @@ struct ExportTests {
         var hardware = ExportedHardware(
             name: try #require(VirtualMachineName("web")), size: MachineSize(memory: Mebibytes(1_536), virtualCPUs: 3),
             addresses: [0x00_16_3E_00_00_0A, 0], isUEFI: true)
-        hardware.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop", "a<b"])
-        return .export(scene.volume("exports/file", number: 2), from: disks, ExportRecipe(format, disks: [], hardware: hardware))
+        hardware.guest = ExportedGuest(
+            uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop", "a<b"], domainType: .pvh)
+        let devices = ["xvda", "xvde"].prefix(disks.count).map { ExportedDisk(device: $0, volume: VolumeID(1)) }
+        return .export(scene.volume("exports/file", number: 2), from: disks, ExportRecipe(format, disks: devices, hardware: hardware))
     }
 
     private func export(_ format: ExportFormat, _ disks: [ExportSource], try number: Int = 1) async throws {
@@ -74,6 +76,7 @@ struct ExportTests {
         let machine = try #require(contents.machines.first)
         #expect(machine.memory.count == 1_536 && machine.virtualCPUs == 3 && machine.interfaces.map(\.network) == ["shop", "a_b"])
         #expect(machine.uuid == UniqueIdentifier(high: 1, low: 2) && machine.system == .windows && machine.omissions.isEmpty)
+        #expect(machine.domainType == .pvh && machine.devices == ["xvda", "xvde"])
         #expect(contents.members.map(\.size) == disks.map(\.size))
     }
 
@@ -83,7 +86,7 @@ struct ExportTests {
             Issue.record("the operation is not an export")
             return
         }
-        let header = PackageLayout(recipe.hardware, sizes: [], seconds: 0).header(ofImage: 0, bytes: 9 << 30)
+        let header = PackageLayout(recipe.hardware, sizes: [], devices: [], seconds: 0).header(ofImage: 0, bytes: 9 << 30)
         try Data(header).write(to: URL(filePath: scene.path("exports/large")))
 
         #expect(try shell("truncate -s 10G large && tar -tvf large").contains(" \(9 << 30) "))

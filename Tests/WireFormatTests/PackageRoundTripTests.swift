@@ -20,13 +20,14 @@ struct PackageRoundTripTests {
         machine.firmware = .bios
         machine.system = .windows
         machine.domainType = .pv
+        machine.devices = ["xvda", "xvde"]
         machine.interfaces = [.init(network: ""), .init(network: "LAN", address: 0x0050_568A_1007)]
         (machine.disks, machine.drives) = (["a", "a"], ["", "setup.iso"])
         machine.omissions = ImportOmission.Kind.allCases.map { ImportOmission($0, $0.rawValue) }
         let findings = StorageFindings(contents: PackageContents(members: [member], machines: [machine, PackagedMachine(name: "")]))
         let command = PoolCommand.storageReported(TaskID(7), server: ServerID(3), session: SessionNumber(1), attempt: 1, .done(findings))
         var export = ExportRequest(.ova, disks: [], to: .numbered(RepositoryID(1)))
-        export.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop"])
+        export.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop"], domainType: .pv)
         let needs = MachineRequirements(domainType: .hvm, memory: Mebibytes(64), virtualCPUs: 1, interfaces: [], disks: [])
         let change = TemplateChange(
             name: try #require(TemplateName("erp")), description: "ä",

@@ -43,9 +43,14 @@ extension WireExportedGuest {
         uuid = WireUuid(guest.uuid)
         system = guest.system?.rawValue ?? ""
         networks = guest.networks
+        domainType = guest.domainType.rawValue
     }
 
-    fileprivate var model: ExportedGuest { ExportedGuest(uuid: uuid.model, system: GuestSystem(rawValue: system), networks: networks) }
+    fileprivate var model: ExportedGuest {
+        ExportedGuest(
+            uuid: uuid.model, system: GuestSystem(rawValue: system), networks: networks,
+            domainType: DomainType(rawValue: domainType) ?? .hvm)
+    }
 }
 
 extension WireExportRecipe {

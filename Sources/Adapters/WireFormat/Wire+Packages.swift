@@ -44,6 +44,7 @@ extension WirePackagedMachine {
         size = machine.size
         summary = machine.summary
         configuration = machine.configuration
+        devices = machine.devices
         (mebibytes, virtualCpus) = (Int64(machine.memory.count), Int64(machine.virtualCPUs))
         (disks, drives) = (machine.disks, machine.drives)
         if let known = machine.uuid { uuid = WireUuid(known) }
@@ -70,6 +71,7 @@ extension WirePackagedMachine {
         machine.size = size
         machine.summary = summary
         machine.configuration = configuration
+        machine.devices = devices
         (machine.disks, machine.drives) = (disks, drives)
         machine.uuid = hasUuid ? uuid.model : nil
         machine.firmware = try word(firmware, "packaged_machine.firmware")

@@ -50,11 +50,13 @@ package struct ExportedGuest: Hashable, Sendable {
     package let system: GuestSystem?
     /// The network of each interface.
     package let networks: [String]
+    package let domainType: DomainType
 
-    package init(uuid: UniqueIdentifier, system: GuestSystem?, networks: [String]) {
+    package init(uuid: UniqueIdentifier, system: GuestSystem?, networks: [String], domainType: DomainType = .hvm) {
         self.uuid = uuid
         self.system = system
         self.networks = networks
+        self.domainType = domainType
     }
 }
 

@@ -93,6 +93,8 @@ package struct PackagedMachine: Hashable, Sendable {
     package var interfaces: [Interface] = []
     /// The names of the members that are its disks, with the boot disk first.
     package var disks: [String] = []
+    /// The device of each disk, such as `xvde`, if the guest comes from Xen. Otherwise empty.
+    package var devices: [String] = []
     /// The name of the member in each CD drive. An empty drive has an empty name.
     package var drives: [String] = []
     package var omissions: [ImportOmission] = []
@@ -107,9 +109,9 @@ package struct PackagedMachine: Hashable, Sendable {
 
     /// Whether the pool's state may hold it.
     package var isWithinLimits: Bool {
-        let texts = [name, size] + disks + drives + interfaces.map(\.network) + omissions.map(\.subject)
-        return texts.allSatisfy { $0.utf8.count <= PoolLimits.factBytes } && summary.utf8.count <= PoolLimits.descriptionBytes
-            && [disks.count, drives.count, interfaces.count, omissions.count].allSatisfy { $0 <= Self.mostElements }
+        let texts: [[String]] = [[name, size], disks, devices, drives, interfaces.map(\.network), omissions.map(\.subject)]
+        return texts.joined().allSatisfy { $0.utf8.count <= PoolLimits.factBytes } && summary.utf8.count <= PoolLimits.descriptionBytes
+            && [disks.count, devices.count, drives.count, interfaces.count, omissions.count].allSatisfy { $0 <= Self.mostElements }
             && configuration.utf8.count <= Self.configurationBytes
     }
 }
@@ -117,8 +119,10 @@ package struct PackagedMachine: Hashable, Sendable {
 /// A part of a packaged machine that an import does not carry over as it is.
 package struct ImportOmission: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable, CaseIterable {
-        /// A device of the package that the machine does not get.
+        /// A device that the machine does not get, and that the reader does not know as harmless.
         case device
+        /// A device without data or connection, such as a sound card or an empty floppy drive.
+        case accessory
         /// A setting that has no effect here.
         case setting
         /// A disk that the package does not contain, such as a LUN.
@@ -147,6 +151,15 @@ package struct ImportOmission: Hashable, Sendable {
         case running
         /// The comparison of a disk that the package's list of checksums lacks.
         case checksum
+
+        /// Whether the import is refused until its request leaves the part out. The subject of such a part is its unique name.
+        package var stopsImport: Bool {
+            switch self {
+            case .device, .disk, .unusedDisk, .file, .tpm: true
+            case .accessory, .setting, .medium, .sharing, .disconnected, .secureBoot, .variables: false
+            case .properties, .licence, .state, .running, .checksum: false
+            }
+        }
     }
 
     package let kind: Kind

@@ -25,6 +25,7 @@ struct ImportNotes {
         let list = subjects.map { "\"\($0)\"" }.joined(separator: ", ")
         return switch kind {
         case .device: "These devices are left out: \(list)."
+        case .accessory: "These devices have no data, and are left out: \(list)."
         case .setting: "These settings are left out: \(list)."
         case .disk: "These disks are left out, because their data is not in the package: \(list). Attach them before the first start."
         case .unusedDisk: "These disks are left out, because the machine does not use them: \(list)."

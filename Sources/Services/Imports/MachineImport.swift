@@ -24,6 +24,7 @@ package struct ImportChoices: Sendable {
         (self.wanted, self.kind) = (wanted, kind)
         if let name = wanted.name { _ = try MachineReading.name(name) }
         try RequestValues.check(wanted.networks?.count ?? 0, "An import can map", 0...PoolLimits.interfaces, "networks")
+        try RequestValues.check(wanted.leaveOut?.count ?? 0, "An import can leave out", 0...2 * PackagedMachine.mostElements, "parts")
         hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
         isRaw = try VolumeReading.isRaw(wanted.format)
         repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
@@ -37,8 +38,8 @@ package struct ImportChoices: Sendable {
 package struct MachineImport: Sendable {
     package let draft: MachineDraft
     package let document: ImportDocument
-    /// The refusal for a choice that is still missing: one of several machines, or the mapping of a network.
-    package let obstacle: APIRefusal?
+    /// The refusals for the choices that are still missing: one of several machines, parts to leave out, or the mapping of a network.
+    package let obstacles: [APIRefusal]
     /// Nil for a template.
     package private(set) var addresses: GuestAddresses?
 
@@ -55,7 +56,9 @@ package struct MachineImport: Sendable {
                 .badRequest, cause: "The package has no machine \(APIRefusal.shown(unknown)).",
                 remedy: names.isEmpty ? RemedyDocument(text: "It is only a disk image, so omit the machine.") : choice)
         }
-        let machine = try Self.machine(among: sizes, in: contents, named: package.name, size: choices.wanted.size)
+        let whole = try Self.machine(among: sizes, in: contents, named: package.name, size: choices.wanted.size)
+        var parts = try UnusableParts(of: whole, leavingOut: choices.wanted.leaveOut ?? [])
+        let machine = parts.machine
         let name = choices.wanted.name ?? Self.name(from: machine.name) ?? Self.name(from: package.name.text) ?? "imported"
         var notes = ImportNotes()
         if choices.wanted.name == nil, name != machine.name { notes.add("The name \(APIRefusal.shown(machine.name)) becomes \(name).") }
@@ -72,6 +75,7 @@ package struct MachineImport: Sendable {
 
         let networks = try ImportedNetworks(of: machine, choices, by: caller, state)
         notes.add(networks.notes)
+        if networks.documents.isEmpty, !contents.machines.isEmpty { parts.addInterfaces() }
         settings.interfaces = networks.interfaces
         settings.chooseCards()
         if choices.kind == .disk {
@@ -87,12 +91,12 @@ package struct MachineImport: Sendable {
         for volume in try draft.importDisks(devices.all, of: package, as: choices.kind) where choices.kind == .templateDisk {
             notes.add("A template has no CD. The CD of the package becomes the ISO file \(volume). Give it to each new machine as its CD.")
         }
-        notes.add(machine.omissions, of: settings)
+        notes.add(parts.omissions, of: settings)
         if names.count > 1 { notes.add("The package has these machines, and each one needs an import of its own: \(list).") }
         let isUndecided = names.count > 1 && choices.wanted.machine == nil
         self.draft = draft
-        obstacle =
-            isUndecided ? APIRefusal(.conflict, cause: "The package has \(names.count) machines.", remedy: choice) : networks.obstacle
+        let undecided = APIRefusal(.conflict, cause: "The package has \(names.count) machines.", remedy: choice)
+        obstacles = isUndecided ? [undecided] : [parts.obstacle, networks.obstacle].compactMap { $0 }
 
         var document = ImportDocument(name: name)
         document.uuid = settings.uuid
@@ -102,6 +106,7 @@ package struct MachineImport: Sendable {
         (document.firmware, document.os) = (settings.firmware?.rawValue, settings.system?.rawValue)
         document.disks = devices.documents
         document.interfaces = networks.documents
+        document.unusableParts = parts.documents
         document.notes = notes.sentences
         document.size = machine.size.isEmpty ? nil : machine.size
         document.machines = names
@@ -134,7 +139,7 @@ package struct MachineImport: Sendable {
         return VirtualMachineName(String(parts.joined(separator: "-").drop { !$0.isLetter && !$0.isNumber }.prefix(80)))?.text
     }
 
-    /// The hardware, without interfaces. Only a template of Oracle VM has disks already, because its guest needs their device names.
+    /// The hardware, without interfaces. Only a guest from Xen has disks already, because it needs their device names.
     private static func settings(
         of machine: PackagedMachine, named name: String, booting disks: [PackageMember], _ choices: ImportChoices,
         _ notes: inout ImportNotes
@@ -144,6 +149,11 @@ package struct MachineImport: Sendable {
         if !machine.configuration.isEmpty {
             let own = try MachineReading.parse(machine.configuration).settings
             if own.domainType == type { settings = own.copied(as: name) } else { settings.disks = own.disks }
+        }
+        for device in machine.devices {
+            var disk = DiskConfiguration()
+            disk.virtualDevice = device
+            settings.disks.append(disk)
         }
         if type != settings.domainType {
             // Without a `kernel`, GRUB finds one on the machine's own disk. There is no emulated hardware.
@@ -186,7 +196,8 @@ private struct ImportedDevices {
         let wantsEmpty = isEmulated && disks.count < 4 && free.contains("c") && media.allSatisfy { $0 == nil }
         let kept = media.filter { $0 != nil } + (wantsEmpty ? media.prefix(1) : [])
         if kept.count < media.count { notes.add("Empty CD drives that are left out: \(media.count - kept.count).") }
-        guard kept.count + max(0, disks.count - settings.disks.count) <= free.count else {
+        let named = settings.disks.prefix(disks.count).count { !$0.virtualDevice.isEmpty }
+        guard kept.count + disks.count - named <= free.count else {
             throw APIRefusal(
                 .conflict, cause: "An imported machine can have at most \(Self.letters.count) disks and CDs.",
                 remedy: "Export the machine with fewer disks.")

@@ -97,14 +97,14 @@ export const PackageFields = ({ file, machine, values, change }) => html`
       value=${values.machine ?? ""}
       required
       options=${[...(values.machine === undefined ? [["", "Choose one"]] : []), ...machine.machines]}
-      onChange=${(event) => change({ machine: event.target.value, name: undefined, mappings: undefined })}
+      onChange=${(event) => change({ machine: event.target.value, name: undefined, mappings: undefined, leaveOut: undefined })}
     />
   `}
   ${machine && machine.sizes.length > 0 && html`
     <${Field}
       label="Size"
       options=${machine.sizes.map((one) => [one.name, `${one.name} (${size(one.memoryMiB)}, ${count(one.virtualCPUs, "virtual CPU")})`])}
-      ...${bound({ size: values.size ?? machine.size }, change, "size")}
+      ...${bound({ size: values.size ?? machine.size }, (/** @type {Choices} */ some) => change({ ...some, leaveOut: undefined }), "size")}
     />
   `}
   ${machine && (machine.domainType !== "pv" || values.domainType) && html`
@@ -115,6 +115,19 @@ export const PackageFields = ({ file, machine, values, change }) => html`
       onChange=${(event) => change({ domainType: event.target.value, firmware: undefined, os: undefined })}
     />
   `}
+  ${machine?.unusableParts.map(({ name, cause }) => {
+    const others = values.leaveOut?.filter((other) => other !== name) ?? [];
+    return html`
+      <${Check}
+        key=${name}
+        label=${`Leave out "${name}"`}
+        help=${cause}
+        required
+        checked=${values.leaveOut?.includes(name) ?? false}
+        onChange=${(event) => change({ leaveOut: event.target.checked ? [...others, name] : others })}
+      />
+    `;
+  })}
   ${file.contents?.members.some((image) => image.unrecognised) && html`
     <${Check}
       label="Use it as raw data"
@@ -156,9 +169,9 @@ export function NetworkMappings({ machine, values, change }) {
  * The part of the request that a machine and a template share.
  * @param {Choices} choices
  */
-export const packageWish = ({ name, machine, size: offer, domainType, format, group, repository, mappings, ...rest }) => ({
+export const packageWish = ({ name, machine, size: offer, domainType, format, group, repository, mappings, leaveOut, ...rest }) => ({
   ...{ name: name || undefined, group: group || undefined, repository: repository || undefined },
-  ...{ machine, size: offer, domainType, format, networks: mappings },
+  ...{ machine, size: offer, domainType, format, leaveOut, networks: mappings },
   ...hardwareWish(rest),
 });
 

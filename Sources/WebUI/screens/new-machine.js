@@ -33,7 +33,7 @@ const BLANK = { memoryMiB: 2048, virtualCPUs: 2, domainType: "hvm", firmware: "b
 /** These values belong to one source. Another source begins without them. */
 const OF_SOURCE = Object.fromEntries([
   "memoryMiB", "virtualCPUs", "maximumMemoryMiB", "maximumVirtualCPUs", "diskMiB", "volume", "bootOrder", "firmware", "os", "hasCloudInit",
-  "machine", "size", "format", "domainType", "mappings", "newIdentity", "start",
+  "machine", "size", "format", "domainType", "mappings", "leaveOut", "newIdentity", "start",
 ].map((name) => [name, undefined]));
 
 /** @param {string} [name] */

@@ -36,7 +36,7 @@ struct ImportRouteTests {
         small.system = .windows
         small.disks = ["boot.vmdk"]
         small.drives = ["setup.iso"]
-        small.omissions = [.init(.device, "Floppy")]
+        small.omissions = [.init(.accessory, "Floppy")]
         small.interfaces = [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ")]
         var large = small
         large.size = "large"
@@ -130,6 +130,29 @@ struct ImportRouteTests {
 
         let machine = try #require(await VirtualMachineName(made.name).flatMap(scene.gateway.state.machine))
         #expect(machine.requirements.interfaces.map(\.settings.addresses.count) == [0, 0] && made.notes.contains { $0.contains("--ip") })
+    }
+
+    @Test("an unusable part stops a machine and a template until it is named, and a guest from Xen keeps its devices")
+    func leavesOut() async throws {
+        let members = ["a", "b"].map { PackageMember(name: $0, format: .raw, length: 10, size: Mebibytes(1)) }
+        var machine = PackagedMachine(name: "mail", memory: Mebibytes(64), virtualCPUs: 1)
+        machine.disks = ["a", "b"]
+        machine.devices = ["xvda", "xvde"]
+        machine.omissions = [.init(.device, "GPU"), .init(.file, "x")]
+        try await storage.make(
+            #"{"name": "mail.xva", "kind": "package", "upload": {"bytes": 100}}"#,
+            StorageFindings(size: Mebibytes(1), contents: PackageContents(members: members, machines: [machine])))
+
+        var statuses: [Int] = []
+        for (path, source) in [("imports", #""package""#), ("templates", #""name": "base", "fromPackage""#)] {
+            for names in ["", #""GPU""#, #""gpu", "x""#, #""GPU", "x""#] {
+                let answer = try await scene.send("POST", "/v1/\(path)", #"{\#(source): "mail.xva", "leaveOut": [\#(names)]}"#)
+                statuses.append(answer.status < 300 ? 200 : Int(answer.status))
+            }
+        }
+
+        #expect(statuses == [409, 409, 400, 200, 409, 409, 400, 200])
+        #expect(try await settings(of: "mail").disks.map(\.virtualDevice) == ["xvda", "xvde"])
     }
 
     @Test("a package with several machines needs a choice")

@@ -46,7 +46,8 @@ let package = Package(
                 "Packages/TarArchive", "Packages/XVAArchive", "Packages/XXHash", "Packages/PackageFolder", "Packages/DescribedPackage",
                 "Descriptors/XMLReader", "Descriptors/XMLElement", "Descriptors/DescriptorFormat", "Descriptors/MachineParts",
                 "Descriptors/OVFDescriptor", "Descriptors/OVFItem", "Descriptors/VMXDescriptor", "Descriptors/VMDKDescriptor",
-                "Descriptors/XVADescriptor", "Descriptors/OracleTemplate",
+                "Descriptors/XVADescriptor", "Descriptors/OracleTemplate", "Descriptors/VirtualBoxSection", "Descriptors/XenCenterSettings",
+                "Descriptors/VMXKeys",
             ], mayImport: ["AgentPorts", "PoolModel", "VMConfigFile"]),
     ]
         + ["TarArchiveFuzz", "XMLFuzz", "VMXFuzz", "XVAFuzz", "OracleTemplateFuzz"].map {

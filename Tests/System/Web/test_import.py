@@ -19,7 +19,7 @@ def esxi_folder(folder):
     files = {
         FLAT: DISK,
         "erp.vmdk": f'# Disk DescriptorFile\nRW 4096 VMFS "{FLAT}"\n'.encode(),
-        "erp.vmx": b"""displayName = "erp"\nmemSize = "64"\nfirmware = "efi"\nsound.present = "TRUE"
+        "erp.vmx": b"""displayName = "erp"\nmemSize = "64"\nfirmware = "efi"\nsound.present = "TRUE"\nserial0.present = "TRUE"
 scsi0:0.present = "TRUE"\nscsi0:0.fileName = "erp.vmdk"
 ethernet0.present = "TRUE"\nethernet0.networkName = "VM Network"\nethernet0.generatedAddress = "00:0c:29:94:89:23"
 ethernet1.present = "TRUE"\nethernet1.networkName = "Backup"\nethernet1.generatedAddress = "00:0c:29:94:89:2d"
@@ -54,6 +54,7 @@ def test_a_folder_of_esxi(tab, pool, tmp_path):
     page.get_by_label("Operating system").select_option("windows")
     for network in ("VM Network", "Backup"):
         page.get_by_label(f'Network for "{network}"').select_option("xenbr0")
+    page.get_by_label('Leave out "serial0"').check()
     page.get_by_label("Name", exact=True).fill("erp2")
     page.get_by_label("Memory", exact=True).fill("96 MB")
     expect(preview).to_contain_text("erp2")
@@ -79,6 +80,7 @@ def test_a_failed_import_leaves_no_machine(tab, pool, tmp_path):
     page.get_by_role("button", name="Upload").click()
     for network in ("VM Network", "Backup"):
         page.get_by_label(f'Network for "{network}"').select_option("xenbr0")
+    page.get_by_label('Leave out "serial0"').check()
     page.get_by_label("Name", exact=True).fill("torn")
     [package] = packages(page)
     Path(shown(pool, "disk", "show", package)["path"]).write_bytes(b"")
@@ -113,6 +115,7 @@ def test_a_template_from_several_files(tab, pool, tmp_path):
     page.get_by_role("button", name="Create template").click()
     for network in ("VM Network", "Backup"):
         dialog.get_by_label(f'Network for "{network}"').select_option("xenbr0")
+    dialog.get_by_label('Leave out "serial0"').check()
     dialog.get_by_role("button", name="Create").click()
     expect(page.locator(".notes")).to_contain_text("sound")
     eventually(lambda: shown(pool, "template", "show", "erp")["status"] == "ready")

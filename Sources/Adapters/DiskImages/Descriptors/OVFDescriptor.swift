@@ -1,7 +1,7 @@
 import AgentPorts
 import PoolModel
 
-/// Reads an OVF descriptor (DMTF DSP0243, versions 0.9 to 2), with the extensions of VMware and VirtualBox.
+/// Reads an OVF descriptor (DMTF DSP0243, versions 0.9 to 2), with the extensions of VMware, VirtualBox, XenCenter and oVirt.
 struct OVFDescriptor {
     private static let advice = "Export the machine again, or import only its disk images."
     private static let mostItems = 2_000
@@ -11,6 +11,8 @@ struct OVFDescriptor {
         "VirtualSystemCollection", "VirtualHardwareSection", "OperatingSystemSection", "AnnotationSection", "ProductSection", "EulaSection",
         "BootOrderSection", "StartupSection", "Machine", "Description", "BiosType",
     ]
+    private static let knownHardware =
+        OVFItem.elements + ["Info", "System", "Config", "ExtraConfig", "XenGuest", XenCenterSettings.element]
     /// VMware's settings that matter to a guest if they are on.
     private static let features = ["nestedHVEnabled", "flags.vbsEnabled", "flags.vvtdEnabled", "vPMCEnabled", "sevEnabled"]
 
@@ -21,6 +23,7 @@ struct OVFDescriptor {
     /// Whether the package has no other machine.
     private let isAlone: Bool
     private let hardware: XMLElement
+    private let xenCenter: XenCenterSettings?
     private let files: [String: XMLElement]
     private let disks: [XMLElement]
     private let properties: [String: XMLElement]
@@ -33,7 +36,7 @@ struct OVFDescriptor {
         let options = envelope.sections("DeploymentOptionSection").flatMap { $0.children("Configuration") }
         let sizes = (options.filter { $0.isOn("default") } + options.filter { !$0.isOn("default") }).compactMap { $0.attributes["id"] }
         var package = DescribedPackage(of: folder.descriptor)
-        var unused = envelope.sections("DiskSection").flatMap { $0.children("Disk") }.compactMap { $0.attributes["diskId"] }
+        var used: Set<String> = []
         for (place, levels) in systems.enumerated() {
             let reader = try OVFDescriptor(levels, isAlone: systems.count == 1, folder)
             var machine = reader.commonParts()
@@ -42,11 +45,40 @@ struct OVFDescriptor {
             if package.machines.contains(where: { $0.name == machine.name }) { machine.name += "-\(place + 1)" }
             for size in sizes.isEmpty ? [""] : sizes {
                 machine.size = size
-                unused.removeAll(where: Set(try reader.add(machine, to: &package)).contains)
+                used.formUnion(try reader.add(machine, to: &package))
             }
         }
-        package.omit(unused.map { ImportOmission(.unusedDisk, $0) })
+        package.omit(try remainder(of: envelope, beside: used, folder))
         return package
+    }
+
+    /// The disks and the files that no machine has in any size.
+    ///
+    /// - Parameter used: the results of `key(of:)`.
+    private static func remainder(of envelope: XMLElement, beside used: Set<String>, _ folder: PackageFolder) throws(VolumeError)
+        -> [ImportOmission]
+    {
+        let disks = envelope.descendants("Disk").filter { !used.contains(key(of: $0)) }
+        var found = disks.filter { $0.attributes["fileRef"] ?? "" == "" }.map { ImportOmission(.accessory, key(of: $0)) }
+        let ofDisks = Set(disks.compactMap { $0.attributes["fileRef"] })
+        // Only the dialog of an importer shows translations and icons.
+        let shown = Set((envelope.children("Strings") + envelope.descendants("Icon")).compactMap { $0.attributes["fileRef"] })
+        for entry in envelope.child("References")?.children("File") ?? [] {
+            let identifier = entry.attributes["id"] ?? ""
+            let path = entry.attributes["href"] ?? identifier
+            guard !used.contains("file \(identifier)"), !path.hasSuffix(".nvram") else { continue }
+            // After this lookup, the archive does not report the file a second time.
+            _ = try folder.joinedFile(path)
+            guard ofDisks.contains(identifier) || !shown.contains(identifier) else { continue }
+            found.append(ImportOmission(ofDisks.contains(identifier) ? .unusedDisk : .file, path))
+        }
+        return found
+    }
+
+    /// Identifies the content of a disk.
+    private static func key(of disk: XMLElement) -> String {
+        let file = disk.attributes["fileRef"] ?? ""
+        return file.isEmpty ? "empty disk \(disk.attributes["diskId"] ?? "")" : "file \(file)"
     }
 
     private init(_ levels: [XMLElement], isAlone: Bool, _ folder: PackageFolder) throws(VolumeError) {
@@ -57,6 +89,7 @@ struct OVFDescriptor {
         let sections = system.sections("VirtualHardwareSection")
         let forXen = sections.first { $0.child("System")?.value("VirtualSystemType")?.lowercased().contains("xen") == true }
         hardware = forXen ?? sections.first ?? XMLElement(name: "", attributes: [:])
+        xenCenter = XenCenterSettings(of: hardware)
         let listed = levels[0].child("References")?.children("File") ?? []
         files = Dictionary(listed.map { ($0.attributes["id"] ?? "", $0) }) { first, _ in first }
         disks = levels.flatMap { $0.sections("DiskSection") }.flatMap { $0.children("Disk") }
@@ -77,15 +110,26 @@ struct OVFDescriptor {
         }.map { [element] + $0 }
     }
 
-    /// Adds the machine in its size. Returns the identifiers of its disks.
+    /// Adds the machine in its size. Returns the keys of its disks and CDs.
     private func add(_ common: PackagedMachine, to package: inout DescribedPackage) throws(VolumeError) -> [String] {
         var machine = common
         let items = OVFItem.all(in: hardware, size: machine.size)
         try addProcessorsAndMemory(items, to: &machine)
-        let drives = try addDevices(items, to: &machine)
+        machine.omissions += items.compactMap(\.omission)
+        addInterfaces(items.filter { $0.kind == .network }, to: &machine)
+        let drives = items.filter { $0.kind == .cd || $0.kind == .dvd }.prefix(PackagedMachine.mostElements + 1)
+        var media: [ForeignBytes?] = []
+        for drive in drives { media.append(try medium(in: drive, &machine)) }
         let attached = try attachedDisks(items, &machine)
-        try package.add(machine, disks: attached.map(\.image), drives: drives)
-        return attached.compactMap(\.identifier)
+        VirtualBoxSection(of: system)?.addOmissions(to: &machine, disks: attached.count)
+        let exported = hardware.child("XenGuest")?.attributes["devices"]?.split(separator: " ").map(String.init) ?? []
+        if exported.count == attached.count {
+            machine.keepDevices(exported)
+        } else if attached.contains(where: { $0.device != nil }) {
+            machine.keepDevices(attached.map { $0.device ?? "" })
+        }
+        try package.add(machine, disks: attached.map(\.image), drives: media)
+        return (attached.compactMap(\.disk) + drives.compactMap(disk(in:))).map(Self.key(of:))
     }
 
     // MARK: The machine
@@ -104,7 +148,11 @@ struct OVFDescriptor {
         if system.value("BiosType") == "3" { machine.omit(.secureBoot) }
         machine.system = system.sections("OperatingSystemSection").first.flatMap(Self.system)
         if setting("bootOptions.efiSecureBootEnabled")?.lowercased() == "true" { machine.omit(.secureBoot) }
-        if virtualBox?.child("Hardware")?.child("TrustedPlatformModule") != nil { machine.omit(.tpm) }
+        xenCenter?.apply(to: &machine)
+        if let type = hardware.child("XenGuest")?.attributes["type"], type != "hvm" { machine.domainType = .init(rawValue: type) }
+        for element in hardware.children where !Self.knownHardware.contains(element.name) {
+            machine.omit(element.attributes["required"] == "false" ? .setting : .device, element.name)
+        }
         if let stored = files.values.compactMap({ $0.attributes["href"] }).filter({ $0.hasSuffix(".nvram") }).min() {
             machine.omit(.variables, stored)
         }
@@ -137,7 +185,7 @@ struct OVFDescriptor {
 
     private func addProcessorsAndMemory(_ items: [OVFItem], to machine: inout PackagedMachine) throws(VolumeError) {
         for kind in [OVFItem.Kind.processor, .memory] {
-            let stated = items.filter { $0.kind == kind && $0["VirtualQuantity"] != nil }
+            let stated = items.filter { $0.kind == kind && $0.statesQuantity }
             guard let item = stated.last(where: \.isOfSize) ?? stated.first else { continue }
             let unit = item["AllocationUnits"] ?? item["VirtualQuantityUnits"] ?? "megabytes"
             guard let amount = kind == .memory ? OVFItem.bytes(item.quantity, unit: unit) : item.quantity, amount >= 0 else {
@@ -148,83 +196,99 @@ struct OVFDescriptor {
             for other in stated where other.identifier != item.identifier && other.isOfSize == item.isOfSize {
                 machine.omit(.device, other.label)
             }
-            for field in ["Reservation", "Limit"] where item.number(field) ?? 0 > 0 {
+            // XenCenter writes a `Limit` that is none.
+            for field in ["Reservation", "Limit"] where xenCenter == nil && item.number(field) ?? 0 > 0 {
                 machine.omit(.setting, "\(field) of \(kind == .memory ? "memory" : "CPUs")")
             }
             if kind == .processor, item.number("CoresPerSocket") ?? 1 > 1 { machine.omit(.setting, "CoresPerSocket") }
         }
     }
 
-    /// Adds the interfaces, and names the devices that are left out. Returns the CD drives.
-    private func addDevices(_ items: [OVFItem], to machine: inout PackagedMachine) throws(VolumeError) -> [ForeignBytes?] {
-        var drives: [ForeignBytes?] = []
-        let adapters = system.child("Machine")?.child("Hardware")?.child("Network")?.children("Adapter").filter { $0.isOn("enabled") } ?? []
-        for item in items {
-            switch item.kind {
-            case .network:
-                machine.addInterface(
-                    in: item["Connection"] ?? "",
-                    address: item["Address"] ?? item["MACAddress"]
-                        ?? adapters.dropFirst(machine.interfaces.count).first?.attributes["MACAddress"],
-                    isConnected: item["AutomaticAllocation"] != "false")
-            case .cd, .dvd:
-                // The package is refused for so many drives.
-                guard drives.count <= PackagedMachine.mostElements else { continue }
-                let resource = item["HostResource"]
-                let identifier = resource.map(PackageFolder.lastPart)
-                let entry = identifier.flatMap { name in files[disk(name)?.attributes["fileRef"] ?? name] }
-                let medium = try entry.flatMap { (entry) throws(VolumeError) in try file(entry) }
-                if let resource, medium == nil { machine.omit(.medium, entry?.attributes["href"] ?? resource) }
-                drives.append(medium)
-            case .other where item.subtype.contains("tpm"): machine.omit(.tpm)
-            case .storageController where item.subtype.contains("nvdimm"): machine.omit(.device, item.label)
-            // Xen has its own controllers and its own display, and VMCI is only for VMware's tools.
-            case .processor, .memory, .diskDrive, .logicalDisk, .ideController, .scsiController, .storageController, .display: break
-            case .other where item.subtype == "vmware.vmci": break
-            case .other, nil: machine.omit(.device, item.label)
-            }
+    private func addInterfaces(_ items: [OVFItem], to machine: inout PackagedMachine) {
+        let described = items.map { item in
+            // XenCenter's `Connection` is the UUID of the network.
+            let connection = item["Connection"] ?? ""
+            let name = xenCenter != nil && UniqueIdentifier(loosely: connection) != nil ? item["ElementName"] : nil
+            return DescribedInterface(
+                network: name ?? connection, identity: connection, address: item["Address"] ?? item["MACAddress"],
+                isConnected: ["AutomaticAllocation", "Linked", "IsPlugged"].allSatisfy { item[$0]?.lowercased() != "false" })
         }
-        return drives
+        var adapters = VirtualBoxSection(of: system)?.interfaces ?? []
+        for (index, item) in zip(adapters.indices, described) where item.address != nil { adapters[index].address = item.address }
+        machine.addInterfaces(adapters + described.dropFirst(adapters.count))
+        if xenCenter != nil, items.count > 1 { machine.omit(.setting, "order of the interfaces") }
     }
 
     // MARK: Disks
 
-    private func disk(_ identifier: String) -> XMLElement? { disks.first { $0.attributes["diskId"] == identifier } }
+    private func medium(in drive: OVFItem, _ machine: inout PackagedMachine) throws(VolumeError) -> ForeignBytes? {
+        guard let entry = disk(in: drive)?.attributes["fileRef"].flatMap({ files[$0] }) else {
+            if let resource = drive["HostResource"] { machine.omit(.medium, resource) }
+            return nil
+        }
+        let found = try file(entry)
+        if found == nil { machine.omit(.disk, entry.attributes["href"] ?? "") }
+        return found
+    }
+
+    /// The description of the content of a drive. Old versions of XenCenter connect the two only by the same identifier.
+    private func disk(in drive: OVFItem) -> XMLElement? {
+        guard let resource = drive["HostResource"] ?? (drive.kind == .storageExtent ? drive.identifier : nil) else { return nil }
+        let name = resource.firstRange(of: "/disk/").map { String(resource[$0.upperBound...]) } ?? PackageFolder.lastPart(of: resource)
+        // A drive may also name a file, with or without a description of its disk.
+        let described = disks.first { $0.attributes["diskId"] == name } ?? disks.first { $0.attributes["fileRef"] == name }
+        return described ?? files[name].map { _ in XMLElement(name: "Disk", attributes: ["diskId": name, "fileRef": name]) }
+    }
+
+    private struct AttachedDisk {
+        /// Nil for an empty disk that only its drive describes.
+        let disk: XMLElement?
+        let image: PackageImage
+        var device: String?
+    }
 
     /// If the hardware names no disk in any size, a single machine has all disks of the package.
-    private func attachedDisks(
-        _ items: [OVFItem], _ machine: inout PackagedMachine
-    ) throws(VolumeError) -> [(identifier: String?, image: PackageImage)] {
+    private func attachedDisks(_ items: [OVFItem], _ machine: inout PackagedMachine) throws(VolumeError) -> [AttachedDisk] {
         let first = system.sections("BootOrderSection").filter { $0.attributes["type"] == "disk" }.compactMap {
             $0.attributes["instanceId"]
         }
         let ordered = OVFItem.disks(among: items)
         // oVirt marks the boot disk in its item, or in the list of disks.
-        let bootable = Set(disks.filter { $0.isOn("boot") }.compactMap { $0.attributes["diskId"] })
+        let mark = xenCenter != nil && machine.domainType != nil ? "isBootable" : "boot"
+        let bootable = Set(disks.filter { $0.isOn(mark) }.compactMap { $0.attributes["diskId"] })
         let marked = ordered.filter { $0["BootOrder"] == "1" || bootable.contains(PackageFolder.lastPart(of: $0["HostResource"] ?? "")) }
         let drives = PackagedMachine.inBootOrder(ordered, first: Array((first + marked.map(\.identifier)).prefix(64)), by: \.identifier)
-        var found: [(identifier: String?, image: PackageImage)] = []
+        var found: [AttachedDisk] = []
         guard hardware.children.contains(where: { $0.value("HostResource") != nil }) || !drives.isEmpty || !isAlone else {
-            for disk in disks { found.append((disk.attributes["diskId"], try image(of: disk, &machine))) }
+            for disk in disks { found.append(AttachedDisk(disk: disk, image: try image(of: disk, &machine))) }
             return found
         }
-        for drive in drives.prefix(PackagedMachine.mostElements + 1) {
-            guard let resource = drive["HostResource"] else {
+        guard drives.count <= PackagedMachine.mostElements else { throw refusal("has more than \(PackagedMachine.mostElements) disks") }
+        for drive in drives {
+            guard let disk = disk(in: drive) else {
+                if let resource = drive["HostResource"] {
+                    throw refusal("uses the disk \(PlainText.shown(resource)), but does not describe it")
+                }
                 let size = OVFItem.bytes(drive.quantity, unit: drive["VirtualQuantityUnits"] ?? drive["AllocationUnits"] ?? "byte") ?? 0
-                if size > 0 { found.append((nil, PackageImage(emptyOf: size))) } else { machine.omit(.disk, drive.label) }
+                // The quantity 1 counts the drive, and is no size.
+                if size > 1 {
+                    found.append(AttachedDisk(disk: nil, image: PackageImage(emptyOf: size)))
+                } else {
+                    machine.omit(.disk, drive.label)
+                }
                 continue
             }
-            let identifier =
-                resource.firstRange(of: "/disk/").map { String(resource[$0.upperBound...]) } ?? PackageFolder.lastPart(of: resource)
-            // A drive may also name a file without a description of its disk.
-            let direct = files[identifier].map { _ in XMLElement(name: "Disk", attributes: ["diskId": identifier, "fileRef": identifier]) }
-            guard let disk = disk(identifier) ?? direct else {
-                throw refusal("uses the disk \(PlainText.shown(resource)), but does not describe it")
-            }
-            if found.contains(where: { $0.identifier == identifier }) {
+            let image = try image(of: disk, &machine)
+            // An empty disk is a pattern: the vCenter appliance names `disk10GB` in each drive of that size.
+            guard image.bytes == nil || !found.contains(where: { $0.disk == disk }) else {
                 machine.omit(.device, drive.label)
-            } else {
-                found.append((identifier, try image(of: disk, &machine)))
+                continue
+            }
+            let device = drive.xenDevice ?? (xenCenter != nil && drive["Parent"] == nil ? drive["AddressOnParent"] : nil)
+            found.append(AttachedDisk(disk: disk, image: image, device: device))
+            if disk.isOn("shareable") { machine.omit(.sharing, drive.label) }
+            for (field, value) in [("IsPlugged", "false"), ("IsReadOnly", "true")] where drive[field]?.lowercased() == value {
+                machine.omit(.setting, "\(field) of \(drive.label)")
             }
         }
         return found
@@ -247,6 +311,7 @@ struct OVFDescriptor {
             disk.attributes["capacity"].flatMap { Int64(resolved($0, size: machine.size)) },
             unit: disk.attributes["capacityAllocationUnits"] ?? "byte")
         guard let reference = disk.attributes["fileRef"], !reference.isEmpty else {
+            guard disk.attributes["disk_storage_type"] ?? "IMAGE" == "IMAGE" else { throw refusal("lacks the data of the LUN \(name)") }
             guard let capacity, capacity > 0 else { throw refusal("states no valid size for the empty disk \(name)") }
             return PackageImage(emptyOf: capacity)
         }
@@ -275,8 +340,4 @@ struct OVFDescriptor {
     }
 
     private func refusal(_ cause: String) -> VolumeError { folder.descriptor.refusal(cause, Self.advice) }
-}
-
-extension XMLElement {
-    fileprivate func isOn(_ attribute: String) -> Bool { ["true", "1"].contains(attributes[attribute] ?? "") }
 }

@@ -1,3 +1,5 @@
+import PoolModel
+
 /// One piece of virtual hardware in an OVF descriptor (CIM_ResourceAllocationSettingData).
 struct OVFItem {
     /// The numbers of `ResourceType`.
@@ -8,13 +10,23 @@ struct OVFItem {
         case ideController = 5
         case scsiController = 6
         case network = 10
+        case floppy = 14
         case cd = 15
         case dvd = 16
         case diskDrive = 17
+        case storageExtent = 19
         case storageController = 20
+        case serialPort = 21
+        case usbController = 23
         case display = 24
         case logicalDisk = 31
+        case sound = 35
     }
+
+    static let elements = ["Item", "StorageItem", "EthernetPortItem"]
+    /// oVirt has the kind of most devices in a field of its own.
+    private static let replacedTypes = ["video", "graphics", "controller", "balloon", "channel", "console"]
+    private static let accessoryTypes = ["sound", "rng", "redir", "watchdog"]
 
     private var fields: [String: String] = [:]
     /// Whether the item belongs only to some sizes.
@@ -26,9 +38,38 @@ struct OVFItem {
         return Int(type).flatMap(Kind.init)
     }
     var subtype: String { fields["ResourceSubType"]?.lowercased() ?? "" }
-    var quantity: Int64? { number("VirtualQuantity") }
+    var isDisk: Bool { kind == .diskDrive || kind == .storageExtent || kind == .logicalDisk }
+    var statesQuantity: Bool { fields["VirtualQuantity"] != nil || fields["num_of_sockets"] != nil }
+    /// oVirt may state only the topology of the CPUs.
+    var quantity: Int64? {
+        guard fields["VirtualQuantity"] == nil, statesQuantity else { return number("VirtualQuantity") }
+        let factors = ["num_of_sockets", "cpu_per_socket", "threads_per_cpu"].compactMap { UInt16(fields[$0] ?? "1") }
+        return factors.count == 3 ? factors.reduce(1) { $0 * Int64($1) } : nil
+    }
+    /// XenCenter writes the position of a disk as `device=4`.
+    var xenDevice: String? {
+        fields["Connection"]?.split(separator: ",").first { $0.hasPrefix("device=") }.map { String($0.dropFirst("device=".count)) }
+    }
     var label: String {
-        fields["ElementName"] ?? fields["Caption"] ?? fields["Description"] ?? "resource type \(fields["ResourceType"] ?? "?")"
+        let names = ["ElementName", "Caption", "Description", "Device"].compactMap { fields[$0] }
+        return names.first ?? "resource type \(fields["ResourceType"] ?? "?")"
+    }
+
+    /// Nil if the machine gets the item, or Xen has it in its own way. An item that is not listed here stops the import.
+    var omission: ImportOmission? {
+        let type = fields["Type"] ?? ""
+        let unknown = ImportOmission(.device, label)
+        if subtype.contains("tpm") || type == "tpm" { return ImportOmission(.tpm) }
+        switch kind {
+        case .processor, .memory, .network, .cd, .dvd, .diskDrive, .storageExtent, .logicalDisk: return nil
+        case _ where fields["HostResource"] != nil || subtype.contains("nvdimm"): return unknown
+        case .ideController, .scsiController, .storageController, .display: return nil
+        case .floppy, .usbController, .sound: return ImportOmission(.accessory, label)
+        case .serialPort: return subtype.isEmpty && fields["Address"] == nil ? ImportOmission(.accessory, label) : unknown
+        case .other, nil:
+            if subtype == "vmware.vmci" || Self.replacedTypes.contains(type) { return nil }
+            return subtype.hasPrefix("vmware.soundcard") || Self.accessoryTypes.contains(type) ? ImportOmission(.accessory, label) : unknown
+        }
     }
 
     subscript(field: String) -> String? { fields[field] }
@@ -43,7 +84,7 @@ struct OVFItem {
     static func all(in hardware: XMLElement, size: String) -> [OVFItem] {
         var items: [OVFItem] = []
         var places: [String: Int] = [:]
-        for element in hardware.children where ["Item", "StorageItem", "EthernetPortItem"].contains(element.name) {
+        for element in hardware.children where elements.contains(element.name) {
             // The other bounds are only the range within which an operator may choose.
             guard element.applies(to: size), element.attributes["bound"] ?? "normal" == "normal" else { continue }
             let item = OVFItem(element)
@@ -64,7 +105,7 @@ struct OVFItem {
     /// The disks in the order of a BIOS: by controller, then by connection. The kind of controller with the first disk comes first.
     static func disks(among items: [OVFItem]) -> [OVFItem] {
         let byIdentifier = Dictionary(items.map { ($0.identifier, $0) }) { first, _ in first }
-        let disks = items.filter { $0.kind == .diskDrive || $0.kind == .logicalDisk }
+        let disks = items.filter(\.isDisk)
         var kinds: [Kind?] = []
         let keys = disks.enumerated().map { place, disk in
             let controller = disk["Parent"].flatMap { byIdentifier[$0] }

@@ -6,6 +6,12 @@ import VMConfigFile
 ///
 /// An administrator may import the file of a stranger. So only settings that cannot reach the server are taken over.
 enum OracleTemplate {
+    /// The keys of xl.cfg(5) that give a guest a device of its server.
+    private static let devices: Set<String> = [
+        "pci", "usbdev", "usbdevice", "vusb", "vscsi", "vtpm", "p9", "pvcalls", "channel", "virtio", "dtdev", "ioports", "iomem", "irqs",
+        "serial", "parallel", "vif2",
+    ]
+
     static func read(_ folder: PackageFolder) throws(VolumeError) -> DescribedPackage {
         let file = folder.descriptor
         let (text, advice) = (try file.text(), "Correct the vm.cfg, or import only the disk images.")
@@ -22,7 +28,7 @@ enum OracleTemplate {
                 $0.flatMap(GuestSystem.init(describedAs:))
             }.first
         machine.domainType = source.domainType == .hardwareVirtualized ? nil : source.domainType == .pvh ? .pvh : .pv
-        for interface in source.interfaces { machine.addInterface(in: interface.bridge ?? "", address: interface.mac?.description) }
+        machine.addInterfaces(source.interfaces.map { DescribedInterface(network: $0.bridge ?? "", address: $0.mac?.description) })
         var settings = harmlessPart(of: source, &machine)
         var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
         for disk in source.disks.prefix(4 * PackagedMachine.mostElements) {
@@ -62,7 +68,9 @@ enum OracleTemplate {
         let boot = [("kernel", copy.kernel), ("ramdisk", copy.ramdisk), ("extra", copy.commandLine), ("bootloader", copy.bootloader)]
         for (key, value) in boot where value != nil && copy.domainType != .hardwareVirtualized { machine.omit(.setting, key) }
         let kept = Set(settings.others.map(\.key))
-        for setting in copy.others where !kept.contains(setting.key) { machine.omit(.setting, setting.key) }
+        for setting in copy.others where !kept.contains(setting.key) {
+            machine.omit(devices.contains(setting.key) ? .device : .setting, setting.key)
+        }
         return settings
     }
 }

@@ -6,15 +6,8 @@ struct VMXDescriptor {
     /// In the order in which VMware's BIOS tries them.
     private static let buses = ["ide", "scsi", "sata", "nvme"]
     /// Devices that Xen has in its own way, and parts of the mainboard.
-    private static let replaced = buses + ["ethernet", "pcibridge", "svga", "vmci", "hpet", "usb:", "usb_xhci:", "ehci:", "vtpm"]
-    private static let features = ["vhv.enable", "vvtd.enable", "windows.vbs.enabled", "vpmc.enable"]
-
-    /// Parts of keys that matter to a guest or to its neighbours, unless they have one of the neutral values.
-    private static let tunings = [
-        "sched.cpu.min", "sched.cpu.max", "sched.cpu.affinity", "sched.mem.min", "sched.mem.max", ".throughputcap", ".bandwidthcap",
-        ".sharedbus", "guestinfo.", "disk.enableuuid", "rtc.difffromutc", "bios.bootorder", "cpuid.corespersocket",
-    ]
-    private static let neutral = ["", "0", "-1", "none", "off", "all", "false", "unlimited"]
+    private static let replaced = buses + buses.map { "\($0):" } + ["ethernet", "pcibridge", "svga", "vmci", "hpet", "vtpm"]
+    private static let accessories = ["sound", "usb", "ehci", "usb_xhci"]
     private static let mostKeys = 10_000
 
     private let folder: PackageFolder
@@ -52,26 +45,13 @@ struct VMXDescriptor {
         machine.system = values["guestos"].flatMap(GuestSystem.init(describedAs:))
         let devices = values.keys.filter { $0.hasSuffix(".present") && isOn($0) }.map { String($0.dropLast(".present".count)) }
             .sorted { ($0.count, $0) < ($1.count, $1) }
-        addOmissions(of: devices, to: &machine)
-        for device in devices where device.hasPrefix("ethernet") {
-            let isStatic = values["\(device).addresstype"]?.lowercased() == "static"
-            let network = ["networkname", "dvs.portgroupid", "opaquenetwork.id", "vnet", "connectiontype"].compactMap {
-                values["\(device).\($0)"]
-            }
-            machine.addInterface(
-                in: network.first ?? "",
-                address: values["\(device).\(isStatic ? "address" : "generatedaddress")"] ?? values["\(device).address"],
-                isConnected: values["\(device).startconnected"] == nil || isOn("\(device).startconnected"))
-        }
-        // A device on a controller that is switched off does not exist.
+        try addOmissions(of: devices, to: &machine)
+        machine.addInterfaces(devices.filter { Self.kind(of: $0) == "ethernet" }.map(interface))
         let attached = Self.buses.flatMap { bus in
-            devices.filter { $0.hasPrefix(bus) && $0.contains(":") }.sorted {
+            devices.filter { Self.kind(of: $0) == "\(bus):" }.sorted {
                 Self.place(of: $0).lexicographicallyPrecedes(Self.place(of: $1))
             }
-        }.filter { device in
-            let key = "\(device.prefix { $0 != ":" }).present"
-            return values[key] == nil || isOn(key)
-        }
+        }.filter(hasController)
         let first = (values["bios.hddorder"] ?? "").lowercased().split { $0 == "," || $0.isWhitespace }.prefix(64).map(String.init)
         var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
         for device in PackagedMachine.inBootOrder(attached, first: first, by: { $0 }).prefix(4 * PackagedMachine.mostElements) {
@@ -95,6 +75,36 @@ struct VMXDescriptor {
         return package
     }
 
+    /// The name of a device without its numbers: `scsi` for a controller, and `scsi:` for its disk.
+    private static func kind(of device: String) -> String { device.filter { !$0.isNumber } }
+
+    /// A device on a controller that is switched off does not exist.
+    private func hasController(_ device: String) -> Bool {
+        let key = "\(device.prefix { $0 != ":" }).present"
+        return values[key] == nil || isOn(key)
+    }
+
+    private func interface(_ device: String) -> DescribedInterface {
+        func fields(_ names: String...) -> [String] { names.compactMap { values["\(device).\($0)"] }.filter { !$0.isEmpty } }
+        let type = fields("connectiontype").first?.lowercased()
+        // Workstation keeps the fields of a former type.
+        let own = type == "pvn" ? fields("pvnid") : type == "nat" || type == "hostonly" ? [] : fields("vnet", "bsdname")
+        let names = fields("networkname", "dvs.portgroupid", "opaquenetwork.id") + own + fields("connectiontype")
+        let isStatic = fields("addresstype").first?.lowercased() == "static"
+        return DescribedInterface(
+            network: names.first ?? "", identity: names.joined(separator: " "),
+            address: fields(isStatic ? "address" : "generatedaddress", "address").first,
+            isConnected: fields("startconnected").isEmpty || isOn("\(device).startconnected"))
+    }
+
+    /// Nil if the machine gets the device, or Xen has it in its own way. A device that is not listed here stops the import.
+    private func omission(of device: String) -> ImportOmission.Kind? {
+        let kind = Self.kind(of: device)
+        let backing = values["\(device).filetype"]?.lowercased()
+        if Self.replaced.contains(kind) || ["hub", "hid", "mouse"].contains(values["\(device).devicetype"] ?? "") { return nil }
+        return Self.accessories.contains(kind) || kind == "floppy" && backing != "file" || backing == "thinprint" ? .accessory : .device
+    }
+
     /// The numbers of the controller and of the connection in `scsi1:12`.
     private static func place(of device: String) -> [Int] { device.split { !$0.isNumber }.map { Int($0) ?? .max } }
 
@@ -103,20 +113,26 @@ struct VMXDescriptor {
         return try VMDKDescriptor.isDescriptor(file) ? VMDKDescriptor.image(of: file, in: folder) : PackageImage(.image, file)
     }
 
-    private func addOmissions(of devices: [String], to machine: inout PackagedMachine) {
+    private func addOmissions(of devices: [String], to machine: inout PackagedMachine) throws(VolumeError) {
         if isOn("vtpm.present") { machine.omit(.tpm) }
         if isOn("uefi.secureboot.enabled") { machine.omit(.secureBoot) }
         if machine.firmware == .uefi { machine.omit(.variables, values["nvram"] ?? "") }
         if let state = values["checkpoint.vmstate"], !state.isEmpty { machine.omit(.state, state) }
-        for device in devices where !Self.replaced.contains(where: device.hasPrefix) { machine.omit(.device, device) }
-        for key in Self.features where isOn(key) { machine.omit(.setting, key) }
+        // The first floppy drive exists unless the file switches it off.
+        let floppy = values["floppy0.present"] == nil && values["floppy0.filename"] != nil ? ["floppy0"] : []
+        for device in devices + floppy { if let kind = omission(of: device) { machine.omit(kind, device) } }
         if values["cleanshutdown"]?.lowercased() == "false" { machine.omit(.running) }
         for (key, value) in values.sorted(by: { $0.key < $1.key }) {
-            let isNeutral = Self.neutral.contains(value.lowercased()) || key == "cpuid.corespersocket" && value == "1"
-            if !isNeutral, Self.tunings.contains(where: key.contains) { machine.omit(.setting, key) }
+            let device = String(key.prefix { $0 != "." })
             // VMware marks a disk that was removed. Without any mark, the file was probably cut.
-            let isUnmarked = key.hasSuffix(".filename") && values["\(key.dropLast("filename".count))present"] == nil
-            if isUnmarked, value.lowercased().hasSuffix(".vmdk") { machine.omit(.unusedDisk, value) }
+            let isLost = values["\(device).present"] == nil || isOn("\(device).present") && !hasController(device)
+            if isLost, key.hasSuffix(".filename"), value.lowercased().hasSuffix(".vmdk") {
+                machine.omit(.unusedDisk, try folder.file(value)?.name ?? value)
+            } else if key.contains(".autoconnect.device") {
+                if !value.isEmpty { machine.omit(.device, key) }
+            } else if !floppy.contains(device), !VMXKeys.isHarmless(key, among: values) {
+                machine.omit(.setting, key)
+            }
         }
     }
 }

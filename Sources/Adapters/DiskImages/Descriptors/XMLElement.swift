@@ -22,6 +22,8 @@ struct XMLElement: Hashable {
 
     func children(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
     func child(_ name: String) -> XMLElement? { children.first { $0.name == name } }
+    func descendants(_ name: String) -> [XMLElement] { children.flatMap { $0.name == name ? [$0] : $0.descendants(name) } }
+    func isOn(_ attribute: String) -> Bool { ["true", "1"].contains(attributes[attribute]?.lowercased() ?? "") }
 
     /// The text of a child, without blanks around it. Nil if there is none.
     func value(_ name: String) -> String? { child(name)?.trimmedText }

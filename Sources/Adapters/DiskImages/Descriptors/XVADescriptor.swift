@@ -4,6 +4,11 @@ import PoolModel
 /// Reads ova.xml, the first file of an XVA export of XenServer or XCP-ng. It has records of xapi's database as XML-RPC values.
 struct XVADescriptor {
     private static let advice = "Export the machine again with `xe vm-export`."
+    /// The classes that are read, and those that describe only the former pool.
+    private static let known: Set<String> = [
+        "VM", "VBD", "VDI", "VIF", "network", "VTPM", "VGPU", "VUSB", "SR", "host", "VM_guest_metrics", "VM_metrics", "VGPU_type",
+        "GPU_group",
+    ]
 
     private let file: ForeignBytes
     private let records: [(kind: String, reference: String, fields: XMLElement)]
@@ -33,25 +38,41 @@ struct XVADescriptor {
     /// - Parameter blocks: the content of each disk, by its reference.
     func package(_ blocks: [String: JoinedBytes]) throws(VolumeError) -> DescribedPackage {
         let all = records.filter { $0.kind == "VM" }.map(\.fields)
-        let present = all.filter { !$0.isOn("is_a_snapshot") }
+        let present = all.filter { !$0.isSet("is_a_snapshot") }
         guard let source = present.first ?? all.first, present.count <= 1 else {
             throw file.refusal("describes \(present.count) virtual machines, and an import makes one", Self.advice)
         }
         var machine = try machine(source)
         if all.count > 1 { machine.omit(.state, "snapshots") }
-        for interface in records("VIFs", of: source, by: "device") {
-            machine.addInterface(in: record(interface.word("network"))?.word("name_label") ?? "", address: interface.word("MAC"))
+        addUnknownRecords(of: source, among: all, to: &machine)
+        let interfaces = records("VIFs", of: source, by: "device")
+        machine.addInterfaces(
+            interfaces.map {
+                let network = $0.word("network")
+                return DescribedInterface(network: record(network)?.word("name_label") ?? "", identity: network, address: $0.word("MAC"))
+            })
+        for (index, interface) in interfaces.enumerated() {
+            if let number = Int(interface.word("device")), number != index {
+                machine.omit(.setting, "number \(number) of interface \(index)")
+            }
             if !interface.word("qos_algorithm_type").isEmpty { machine.omit(.setting, "rate limit of an interface") }
             if ["locked", "disabled"].contains(interface.word("locking_mode")) { machine.omit(.setting, "locking mode of an interface") }
         }
         var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
         let devices = records("VBDs", of: source, by: "userdevice")
+        var names: [String] = []
         // An hvm guest boots from its first disk, whichever is marked.
         let first = machine.domainType == nil ? [] : ["true"]
-        for device in PackagedMachine.inBootOrder(devices, first: first, by: { "\($0.isOn("bootable"))" }) {
+        for device in PackagedMachine.inBootOrder(devices, first: first, by: { "\($0.isSet("bootable"))" }) {
             let reference = device.word("VDI")
             let disk = record(reference)
-            guard device.word("type").lowercased() == "disk" else {
+            let type = device.word("type").lowercased()
+            let position = device.word("userdevice")
+            guard type == "disk" || type == "cd" else {
+                machine.omit(.device, "\(type) \(position)")
+                continue
+            }
+            guard type == "disk" else {
                 drives.append(nil)
                 if let disk { machine.omit(.medium, disk.word("name_label")) }
                 continue
@@ -64,15 +85,29 @@ struct XVADescriptor {
                 throw file.refusal("gives the disk \(PlainText.shown(reference)) \(size) bytes, but it has \(content.length)", Self.advice)
             }
             disks.append(PackageImage(.raw, ForeignBytes(content, name: reference, isPacked: true)))
-            if disk.isOn("sharable") { machine.omit(.sharing, disk.word("name_label")) }
+            names.append(position == "autodetect" ? device.word("device") : position)
+            if disk.isSet("sharable") { machine.omit(.sharing, disk.word("name_label")) }
             if device.word("mode") == "RO" { machine.omit(.setting, "read-only mode of \(disk.word("name_label"))") }
         }
+        machine.keepDevices(names)
         for reference in blocks.keys.sorted() where !disks.contains(where: { $0.name == reference }) {
             machine.omit(.unusedDisk, reference)
         }
         var package = DescribedPackage(of: file)
         try package.add(machine, disks: disks, drives: drives)
         return package
+    }
+
+    /// Names the devices without a record, and the records that belong to no machine or have an unknown class.
+    private func addUnknownRecords(of source: XMLElement, among all: [XMLElement], to machine: inout PackagedMachine) {
+        for kind in ["VBD", "VIF"] {
+            func references(of owner: XMLElement) -> [String] { owner.member("\(kind)s")?.elements.map(\.scalar) ?? [] }
+            let listed = Set(all.flatMap(references))
+            let strays = records.filter { $0.kind == kind && !listed.contains($0.reference) }.map(\.reference)
+            for reference in references(of: source).filter({ record($0) == nil }) + strays { machine.omit(.device, "\(kind) \(reference)") }
+        }
+        for record in records where !Self.known.contains(record.kind) { machine.omit(.device, "\(record.kind) \(record.reference)") }
+        if let passed = source.member("other_config")?.word("pci"), !passed.isEmpty { machine.omit(.device, "pci \(passed)") }
     }
 
     private func machine(_ source: XMLElement) throws(VolumeError) -> PackagedMachine {
@@ -95,7 +130,7 @@ struct XVADescriptor {
         let tools = record(source.word("guest_metrics"))?.member("os_version")
         let words = [tools?.word("distro"), source.word("reference_label"), source.member("other_config")?.word("base_template_name")]
         machine.system = words.lazy.compactMap { $0.flatMap(GuestSystem.init(describedAs:)) }.first
-        if source.member("platform")?.isOn("secureboot") == true { machine.omit(.secureBoot) }
+        if source.member("platform")?.isSet("secureboot") == true { machine.omit(.secureBoot) }
         if Int(source.member("platform")?.word("cores-per-socket") ?? "") ?? 1 > 1 { machine.omit(.setting, "cores-per-socket") }
         for (key, usual) in [
             ("VCPUs_max", "\(processors)"), ("memory_static_max", "\(bytes)"), ("ha_restart_priority", ""), ("order", "0"),
@@ -120,5 +155,5 @@ extension XMLElement {
 
     fileprivate func member(_ name: String) -> XMLElement? { child("struct")?.children.first { $0.value("name") == name }?.child("value") }
     fileprivate func word(_ name: String) -> String { member(name)?.scalar ?? "" }
-    fileprivate func isOn(_ name: String) -> Bool { ["true", "1"].contains(word(name)) }
+    fileprivate func isSet(_ name: String) -> Bool { ["true", "1"].contains(word(name)) }
 }

@@ -68,7 +68,6 @@ struct DescribedPackage {
         }
         (machine.name, machine.size) = (PlainText.stored(machine.name), PlainText.stored(machine.size))
         machine.summary = PlainText.stored(machine.summary, bytes: PoolLimits.descriptionBytes)
-        machine.interfaces = machine.interfaces.map { .init(network: PlainText.stored($0.network), address: $0.address) }
         if machine.uuid == UniqueIdentifier(high: 0, low: 0) { machine.uuid = nil }
         let omissions = machine.omissions
         machine.omissions = []
@@ -76,17 +75,30 @@ struct DescribedPackage {
         omit(omissions, from: machines.count - 1)
     }
 
-    /// Adds omissions to one machine, or to all. The last one of a full list stands for the rest.
+    /// Adds omissions to one machine, or to all.
     mutating func omit(_ omissions: [ImportOmission], from only: Int? = nil) {
         for index in machines.indices where index == only ?? index {
-            for found in omissions {
-                let omission = ImportOmission(found.kind, PlainText.stored(found.subject))
-                let count = machines[index].omissions.count
-                guard count < PackagedMachine.mostElements else { break }
-                guard !machines[index].omissions.contains(omission) else { continue }
-                machines[index].omissions.append(count == PackagedMachine.mostElements - 1 ? ImportOmission(.setting, "...") : omission)
-            }
+            machines[index].omissions = Self.bounded(machines[index].omissions + omissions)
         }
+    }
+
+    /// The last element of a full list stands for the rest. The parts that stop the import come first, so no warning can hide one.
+    private static func bounded(_ all: [ImportOmission]) -> [ImportOmission] {
+        let warnings = all.filter { !$0.kind.stopsImport && $0.kind != .setting } + all.filter { $0.kind == .setting }
+        var kept: [ImportOmission] = []
+        for found in all.filter(\.kind.stopsImport) + warnings {
+            var subject = PlainText.stored(found.subject)
+            if found.kind.stopsImport {
+                subject = PlainText.unique(subject.isEmpty ? found.kind.rawValue : subject, among: kept.map(\.subject))
+            }
+            let omission = ImportOmission(found.kind, subject)
+            guard !kept.contains(omission) else { continue }
+            guard kept.count < PackagedMachine.mostElements - 1 else {
+                return kept + [found.kind.stopsImport ? ImportOmission(found.kind, "all further parts") : ImportOmission(.setting, "...")]
+            }
+            kept.append(omission)
+        }
+        return kept
     }
 
     /// Adds an image without a machine.

@@ -18,16 +18,19 @@ package struct PackageLayout: Sendable {
 
     private let hardware: ExportedHardware
     private let sizes: [Int64]
+    private let devices: [String]
     private let seconds: Int64
     /// The beginning of all names. Machine names need no escapes in XML, and tar has room for 100 bytes.
     private var stem: String { String(hardware.name.text.prefix(80)) }
 
     /// - Parameters:
     ///   - sizes: the sizes of the disks in bytes.
+    ///   - devices: the names of the disks in the guest.
     ///   - seconds: the time of the files, since 1970.
-    package init(_ hardware: ExportedHardware, sizes: [Int64], seconds: Int64) {
+    package init(_ hardware: ExportedHardware, sizes: [Int64], devices: [String], seconds: Int64) {
         self.hardware = hardware
         self.sizes = sizes
+        self.devices = devices
         self.seconds = seconds
     }
 
@@ -100,7 +103,7 @@ package struct PackageLayout: Sendable {
             <Envelope xmlns="http://schemas.dmtf.org/ovf/envelope/1" xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1"
                 xmlns:rasd="\(schemas)/CIM_ResourceAllocationSettingData"
                 xmlns:vssd="\(schemas)/CIM_VirtualSystemSettingData"
-                xmlns:vmw="http://www.vmware.com/schema/ovf">
+                xmlns:vmw="http://www.vmware.com/schema/ovf" xmlns:ovm="urn:ovm:ovf:1">
               <References>
             \(files.joined(separator: "\n"))
               </References>
@@ -124,12 +127,19 @@ package struct PackageLayout: Sendable {
                     <vssd:VirtualSystemIdentifier>\(hardware.name)</vssd:VirtualSystemIdentifier>
                     <vssd:VirtualSystemType>vmx-13</vssd:VirtualSystemType>
                   </System>
-            \((items + settings).joined(separator: "\n"))
+            \((items + settings + [xenGuest]).joined(separator: "\n"))
                 </VirtualHardwareSection>
               </VirtualSystem>
             </Envelope>
 
             """
+    }
+
+    /// The values that only Xen needs. Other importers may skip this element (DSP0243 §7.3).
+    private var xenGuest: String {
+        let names = devices.map { name in name.filter { $0.isASCII && ($0.isLetter || $0.isNumber) } }.joined(separator: " ")
+        let type = hardware.guest?.domainType ?? .hvm
+        return #"      <ovm:XenGuest ovf:required="false" ovm:type="\#(type.rawValue)" ovm:devices="\#(names)"/>"#
     }
 
     /// The network of an interface, without characters that mean something in XML.

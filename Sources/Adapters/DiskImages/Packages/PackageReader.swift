@@ -41,7 +41,9 @@ struct PackageReader {
         var texts: [String] = []
         for machine in package.machines {
             texts += [machine.name, machine.size, machine.summary, machine.configuration]
-            for list in [machine.disks, machine.drives, machine.interfaces.map(\.network), machine.omissions.map(\.subject)] {
+            for list in [
+                machine.disks, machine.devices, machine.drives, machine.interfaces.map(\.network), machine.omissions.map(\.subject),
+            ] {
                 texts += list
             }
         }
@@ -112,7 +114,7 @@ struct PackageReader {
         var package = try format.read(folder)
         try chains.requireNewest(folder.used)
         // Logs, lists of snapshots and the like are nothing that a guest has.
-        let quiet = [".mf", ".nvram", ".log", ".vmsd", ".vmxf", ".hlog", ".scoreboard", "-ctk.vmdk"]
+        let quiet = [".mf", ".cert", ".vmx~", ".nvram", ".log", ".vmsd", ".vmxf", ".hlog", ".scoreboard", "-ctk.vmdk"]
         let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }
         package.omit(unused.map { ImportOmission(.file, $0) })
         if isChecked, let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {

@@ -1,4 +1,5 @@
 import AgentPorts
+import PoolModel
 
 /// An XVA file: a tar archive with ova.xml, and then one file for each block of a disk, such as `Ref:12/00000005`.
 ///
@@ -23,6 +24,7 @@ enum XVAArchive {
         guard let first = try reader.next() else { throw archive.isIncomplete }
         let descriptor = try XVADescriptor(first)
         var disks: [String: Disk] = [:]
+        var others: [ImportOmission] = []
         var fragments = 0
         // The block whose checksum comes next. Only very old exports have no checksums at all.
         var latest: (name: String, bytes: [UInt8])?
@@ -30,7 +32,10 @@ enum XVAArchive {
         while isWanted(), let file = try reader.next() {
             let parts = file.name.split(separator: "/")
             // Blobs of add-ons have no folder.
-            guard parts.count == 2, let number = Int32(parts[1].prefix { $0 != "." }) else { continue }
+            guard parts.count == 2, let number = Int32(parts[1].prefix { $0 != "." }) else {
+                if others.count < PackagedMachine.mostElements { others.append(ImportOmission(.file, file.name)) }
+                continue
+            }
             guard !parts[1].contains(".") else {
                 guard let block = latest, file.name.hasPrefix(block.name + ".") else { throw damaged(archive, file.name, "has no block") }
                 if let isSound, !isSound(block.bytes, try file.text()) { throw damaged(archive, block.name, "does not match its checksum") }
@@ -56,7 +61,9 @@ enum XVAArchive {
             latest = (file.name, isSound == nil ? [] : try file.bytes(at: 0, count: Int(file.length)))
         }
         if hasChecksums, let latest { throw damaged(archive, latest.name, "has no checksum") }
-        return try descriptor.package(disks.mapValues(\.content))
+        var package = try descriptor.package(disks.mapValues(\.content))
+        package.omit(others)
+        return package
     }
 
     private static func damaged(_ archive: ForeignBytes, _ name: String, _ cause: String) -> VolumeError {

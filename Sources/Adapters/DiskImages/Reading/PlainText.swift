@@ -32,6 +32,18 @@ enum PlainText {
         return String(stored)
     }
 
+    /// Returns a name for the pool's state. It gets a number if it is taken.
+    static func unique(_ text: String, among taken: [String]) -> String {
+        let stem = stored(text, bytes: PoolLimits.factBytes - 8)
+        var name = stem
+        var number = 1
+        while taken.contains(name) {
+            number += 1
+            name = "\(stem.isEmpty ? "unnamed" : stem) #\(number)"
+        }
+        return name
+    }
+
     /// Replaces two hexadecimal digits behind a sign by their byte, as in `%20` of a URL, or `|22` of a .vmx file.
     static func unescaped(_ text: String, after sign: Unicode.Scalar) -> String {
         var (bytes, rest) = ([UInt8](), Array(text.utf8)[...])

@@ -21,7 +21,7 @@ struct ExportWriter: Sendable {
             switch recipe.format {
             case .raw: try await copy(first)
             case .qcow2: try await convert(first, to: .qcow2, draft: .content, in: folder, progress: 0..<Self.written)
-            case .ova: try await pack(disks, recipe.hardware, in: folder)
+            case .ova: try await pack(disks, recipe, in: folder)
             }
             return try await storage.threads.run { (stop) throws(StorageStop) in
                 let draft = try open(.content, in: folder)
@@ -79,11 +79,11 @@ struct ExportWriter: Sendable {
     }
 
     /// QEMU writes a VMDK image only as a file of its own. So one image at a time is made beside the draft, and appended to it.
-    private func pack(_ disks: [ExportSource], _ hardware: ExportedHardware, in folder: FolderEngine) async throws(StorageStop) {
+    private func pack(_ disks: [ExportSource], _ recipe: ExportRecipe, in folder: FolderEngine) async throws(StorageStop) {
         var sizes: [Int64] = []
         // QEMU fills the last sector.
         for disk in disks { sizes.append(PackageLayout.rounded(try await storage.length(of: disk.place))) }
-        let layout = PackageLayout(hardware, sizes: sizes, seconds: Int64(time(nil)))
+        let layout = PackageLayout(recipe.hardware, sizes: sizes, devices: recipe.disks.map(\.device), seconds: Int64(time(nil)))
         let draft = try await storage.threads.run { (_) throws(StorageStop) in
             try folder.makeDraft(work.file, as: work.attempt, bytes: layout.firstOffset, sharing: nil).file
         }

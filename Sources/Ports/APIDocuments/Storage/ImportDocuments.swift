@@ -18,6 +18,7 @@ package struct ImportMachineRequest: APIObject {
     package var machine: String?
     package var size: String?
     package var networks: [NetworkMappingRequest]?
+    package var leaveOut: [String]?
     package var firmware: String?
     package var os: String?
     package var domainType: String?
@@ -35,6 +36,7 @@ package struct ImportMachineRequest: APIObject {
             Field("machine", "The name of one machine in the package. It is needed only if the package has several."),
             Field("size", "One of the sizes that an appliance offers (default: the default of the appliance)."),
             Field("networks", count: 0...64, "The network of the pool for each network of the package."),
+            Field("leaveOut", count: 0...128, "The parts to leave out: names from `unusableParts` of a dry run, or such as `interface 1`."),
             Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),
             Field("os", .guestSystem, "The operating system (default: from the package)."),
             Field("domainType", .packageType, "The type of the machine (default: from the package, or else `hvm`)."),
@@ -65,6 +67,7 @@ package struct ImportDocument: APIObject {
     package var machines: [String] = []
     package var size: String?
     package var sizes: [ImportSizeDocument] = []
+    package var unusableParts: [UnusablePartDocument] = []
     package var notes: [String] = []
     package var obstacles: [RemedyDocument] = []
     package var task: UInt64?
@@ -85,6 +88,7 @@ package struct ImportDocument: APIObject {
             Field("machines", "The names of all machines in the package. Without a choice, a dry run shows the first one."),
             Field("size", "The chosen size; absent if the package offers no choice."),
             Field("sizes", "The sizes that the package offers, with the default first."),
+            Field("unusableParts", "The parts that the machine cannot get. Each one stops the import, unless `leaveOut` has its name."),
             Field("notes", "Sentences about everything that is left out or changed."),
             Field("obstacles", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
             Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
@@ -133,6 +137,26 @@ package struct ImportedInterfaceDocument: APIObject {
         self.formerNetwork = formerNetwork
         self.network = network
         self.mac = mac
+    }
+}
+
+package struct UnusablePartDocument: APIObject {
+    package var name: String
+    package var cause: String
+    package var isLeftOut: Bool
+
+    package static let schema = SchemaNotes(
+        "UnusablePart", "A disk, file, interface or device of a package that the machine cannot get.",
+        [
+            Field("name", "The name for `leaveOut`."),
+            Field("cause", "A sentence about why the machine cannot get the part."),
+            Field("isLeftOut", "Whether the request leaves the part out."),
+        ])
+
+    package init(name: String, cause: String, isLeftOut: Bool) {
+        self.name = name
+        self.cause = cause
+        self.isLeftOut = isLeftOut
     }
 }
 

@@ -96,6 +96,7 @@ package struct CreateTemplateRequest: APIObject {
     package var machine: String?
     package var size: String?
     package var networks: [NetworkMappingRequest]?
+    package var leaveOut: [String]?
     package var firmware: String?
     package var os: String?
     package var repository: String?
@@ -115,6 +116,7 @@ package struct CreateTemplateRequest: APIObject {
             Field("machine", "The name of one machine in the package. It is needed only if the package has several."),
             Field("size", "One of the sizes that the package offers (default: its own default)."),
             Field("networks", count: 0...64, "The network of the pool for each network of the package."),
+            Field("leaveOut", count: 0...128, "The parts to leave out: names from `unusableParts` of a dry run, or such as `interface 1`."),
             Field("firmware", .firmware, "The firmware (default: from the package, or else from the partition table)."),
             Field("os", .guestSystem, "The operating system (default: from the package)."),
             Field(

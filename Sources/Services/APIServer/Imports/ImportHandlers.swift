@@ -30,10 +30,11 @@ struct ImportHandlers: Handlers {
         var document = plan.document
         guard wanted.dryRun != true else {
             let refusal = try await writes.refusal(of: .createMachine(definition), for: request)
-            document.obstacles = [plan.obstacle, refusal.map(Self.explained)].compactMap { $0?.problem.advice }
+            document.obstacles = plan.obstacles.map { $0.problem.advice }
+            if let refusal { document.obstacles.append(Self.explained(refusal).problem.advice) }
             return Reply(document, read)
         }
-        if let obstacle = plan.obstacle { throw obstacle }
+        if let obstacle = plan.obstacles.first { throw obstacle }
         let written: Written
         do { written = try await writes.write(.createMachine(definition), for: request) } catch { throw Self.explained(error) }
         // A repeated request gets the outcome of the first one, and the task has the number of that write.

@@ -31,7 +31,8 @@ struct ExportHandlers: Handlers {
                 to: named ?? .numbered(Self.repository(for: disks.map(\.volume), state)), isUEFI: settings.firmware == .uefi)
             if state.formatVersion >= NetworkLimits.format {
                 let networks = machine.requirements.interfaces.map(\.bridge)
-                export.guest = ExportedGuest(uuid: machine.uuid, system: settings.system, networks: networks)
+                export.guest = ExportedGuest(
+                    uuid: machine.uuid, system: settings.system, networks: networks, domainType: machine.requirements.domainType)
             }
             return .machine(.numbered(machine.id), .export(export))
         }.document

@@ -67,7 +67,7 @@ struct TemplateHandlers: Handlers {
         case (let machine?, nil):
             let given: [(String, Any?)] = [
                 ("domainType", wanted.domainType), ("format", wanted.format), ("size", wanted.size), ("networks", wanted.networks),
-                ("firmware", wanted.firmware), ("os", wanted.os), ("machine", wanted.machine),
+                ("firmware", wanted.firmware), ("os", wanted.os), ("machine", wanted.machine), ("leaveOut", wanted.leaveOut),
             ]
             if let surplus = given.first(where: { $0.1 != nil }) { throw .surplusField(surplus.0, with: "`fromPackage`") }
             return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
@@ -83,6 +83,7 @@ struct TemplateHandlers: Handlers {
             var values = ImportMachineRequest(package: package, name: name.text)
             values.size = wanted.size
             values.networks = wanted.networks
+            values.leaveOut = wanted.leaveOut
             values.firmware = wanted.firmware
             values.os = wanted.os
             values.domainType = wanted.domainType
@@ -93,7 +94,7 @@ struct TemplateHandlers: Handlers {
             let plan = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
                 try MachineImport(choices, by: caller, state)
             }.document
-            if let obstacle = plan.obstacle { throw obstacle }
+            if let obstacle = plan.obstacles.first { throw obstacle }
             return (plan.draft, MachineSpec(), plan.document)
         default:
             throw APIRefusal(

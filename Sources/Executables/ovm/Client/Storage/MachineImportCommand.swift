@@ -1,6 +1,8 @@
+import AgentPorts
 import APIClient
 import APIDocuments
 import ArgumentParser
+import DiskImages
 import PoolModel
 
 /// `ovm vm import`
@@ -12,7 +14,7 @@ struct MachineImportCommand: AsyncParsableCommand {
             with its disks beside it, or the folder of such a file. gzip and Zstandard are decompressed.
 
             The machine keeps its UUID. It keeps its MAC addresses if you are an administrator. It stays off until you start it. The \
-            command names everything that it leaves out.
+            import is refused for a disk, file or device that the machine cannot get, until you name it with --leave-out.
 
             A dry run uploads the file, because a server checks it. The file stays in the pool, so the import does not send it again. \
             If an upload is interrupted, run the same command again to resume it.
@@ -39,11 +41,12 @@ struct MachineImportCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
+            let leaveOut = try choices.leftOutOfUpload(of: source)
             let transfer = PackageImport(source: source, isKeptAfterRefusal: true)
             guard !dryRun else {
                 let package = try await transfer.upload(client)
                 defer { Console.note(PackageImport.advice(about: package.name)) }
-                let machine = try await client.importMachine(request(package))
+                let machine = try await client.importMachine(request(package, leaveOut))
                 try console.show(machine) { ImportText.properties(of: machine) }
                 if console.answers.isForPeople { Console.warn(machine.notes) }
                 for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
@@ -51,7 +54,7 @@ struct MachineImportCommand: AsyncParsableCommand {
                 return
             }
             let machine = try await transfer.run(client) { package in
-                let begun = try await client.importMachine(request(package))
+                let begun = try await client.importMachine(request(package, leaveOut))
                 Console.warn(begun.notes)
                 if let task = begun.task { try await client.finishImport(task, of: begun.name) }
                 return begun
@@ -60,10 +63,11 @@ struct MachineImportCommand: AsyncParsableCommand {
         }
     }
 
-    private func request(_ package: VolumeDocument) -> ImportMachineRequest {
+    private func request(_ package: VolumeDocument, _ leaveOut: [String]?) -> ImportMachineRequest {
         var request = ImportMachineRequest(package: package.name, name: source.name)
         request.size = choices.size
         request.networks = choices.networks
+        request.leaveOut = leaveOut
         request.domainType = choices.type?.rawValue
         request.machine = choices.machine
         request.firmware = choices.hardware.firmware
@@ -85,6 +89,10 @@ struct ImportArguments: ParsableArguments {
     var machine: String?
     @Option(help: ArgumentHelp("One of the sizes that an appliance offers (default: its own default).", valueName: "name"))
     var size: String?
+    @Option(
+        help: ArgumentHelp(
+            "Import without this disk, file, interface or device. The refusal has its name. Can be repeated.", valueName: "name"))
+    var leaveOut: [String] = []
     @OptionGroup var map: NetworkMapOption
     @OptionGroup var hardware: GuestHardwareOptions
     @Option(
@@ -92,6 +100,19 @@ struct ImportArguments: ParsableArguments {
     var type: Kind?
 
     var networks: [NetworkMappingRequest]? { map.mappings.isEmpty ? nil : map.mappings }
+
+    /// The names for the request. A disk that only lies beside the descriptor is not uploaded, so the client must ask for its name.
+    func leftOutOfUpload(of source: FileSourceArguments) throws(ClientError) -> [String]? {
+        let unused: [String]
+        do { unused = try LooseFiles(at: source.source)?.unused ?? [] } catch { throw .badRequest(cause: error.message) }
+        let options = unused.filter { !leaveOut.contains($0) }.map { "--leave-out=\($0.shellWord)" }.joined(separator: " ")
+        guard options.isEmpty else {
+            let cause = "The folder has files that the descriptor does not use. If the guest does not need them, add `\(options)`."
+            throw .badRequest(cause: TextTable.printable(cause))
+        }
+        let others = leaveOut.filter { !unused.contains($0) }
+        return others.isEmpty ? nil : others
+    }
 }
 
 extension PoolClient {

@@ -68,6 +68,7 @@ struct TemplateCommand: AsyncParsableCommand {
         func run() async throws {
             let name = source.name ?? StorageName.volume(for: source.source, without: StorageName.imageEndings)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let leaveOut = try choices.leftOutOfUpload(of: source)
                 let template = try await PackageImport(source: source, isKeptAfterRefusal: true).run(client) { package in
                     var request = CreateTemplateRequest(
                         name: name, description: description, fromPackage: package.name, domainType: choices.type?.rawValue,
@@ -76,6 +77,7 @@ struct TemplateCommand: AsyncParsableCommand {
                     request.machine = choices.machine
                     request.size = choices.size
                     request.networks = choices.networks
+                    request.leaveOut = leaveOut
                     (request.firmware, request.os) = (choices.hardware.firmware, choices.hardware.os)
                     return try await client.makeTemplate(request, isAwaited: true)
                 }
