@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""descriptors.py PROGRAM FOLDER: imports each .ovf and .vmx file of a folder in a dry run, and compares the result with a second reading.
+"""descriptors.py PROGRAM [FOLDER]: imports .ovf and .vmx files in a dry run, and compares each result with two other readings.
 
-The folder has the descriptors of other projects, such as govmomi, virt-v2v and cot. They have no disks, so this script makes empty ones.
-It prints each refusal, because only a person can judge whether the reason is true. The exit status is 1 if an import is wrong.
+One reading is that of cot or virt-v2v, so run this script with the Python of install-readers.sh. The other is here, and has more values.
+Each file in `samples` must agree with both. The folder has the descriptors of other projects, such as govmomi, virt-v2v and cot.
+Their refusals are printed, because only a person can judge the reason. The exit status is 1 if an import is wrong.
+The descriptors have no disks, so this script makes empty ones.
 """
 import collections
 import gzip
@@ -18,6 +20,8 @@ import tempfile
 import urllib.parse
 from xml.etree import ElementTree
 from xml.parsers import expat
+
+import foreign_readers
 
 MIB = 1 << 20
 CD = bytes(0x8001) + b"CD001" + bytes(2042)
@@ -38,6 +42,11 @@ def named(root, name):
 def in_bytes(number, unit):
     text = unit.lower().replace(" ", "").replace("^", "**").replace("megabytes", str(MIB)).replace("byte", "1")
     return int(number) * math.prod(pow(*map(int, (f + "**1").split("**")[:2])) for f in re.split(r"(?<!\*)\*(?!\*)", text))
+
+
+def sharing(networks):
+    """For each interface, the first one with the same network."""
+    return [networks.index(network) for network in networks]
 
 
 def read_ovf(data):
@@ -82,17 +91,30 @@ def read_ovf(data):
         unit = fields.get("virtualquantityunits", fields.get("allocationunits", "byte"))
         return math.ceil(in_bytes(fields["virtualquantity"], unit) / MIB)
 
-    used = list(dict.fromkeys(d["hostresource"].split("/")[-1] for d in of("17", "31") if d.get("hostresource")))
-    empty = [amount(d) for d in of("17", "31") if not d.get("hostresource") and d.get("virtualquantity")]
+    drives = of("17", "19", "31")
+    # Each drive counts, also if several name the same empty disk.
+    used = [d["hostresource"].split("/")[-1] for d in drives if d.get("hostresource")]
+    empty = [amount(d) for d in drives if not d.get("hostresource") and d.get("virtualquantity")]
+    positions = sorted(int(number) for d in drives for number in re.findall(r"device=(\d+)", d.get("connection", "")))
+    connections = [n.get("connection") for n in of("10")]
+    adapters = [a for system in systems[:1] for a in named(system, "Adapter") if a.get("enabled") == "true"]
+    networks = [[(mode.tag, mode.get("name")) for mode in a if mode.tag != "DisabledModes"] or a for a in adapters]
+
+    def processors(fields):
+        topology = math.prod(int(fields.get(key, 1)) for key in ("num_of_sockets", "cpu_per_socket", "threads_per_cpu"))
+        return int(fields.get("virtualquantity", topology))
+
     settings = {attribute(e, "key"): attribute(e, "value") for section in hardware for e in reversed(section)}
     return files, lambda: {
         "memoryMiB": next((amount({"allocationunits": "megabytes"} | m) for m in reversed(of("4")) if "virtualquantity" in m), 0) or 1024,
-        "virtualCPUs": next((int(c["virtualquantity"]) for c in reversed(of("3")) if "virtualquantity" in c), 0) or 1,
-        "disks": sorted([capacity(disks[name]) for name in (used if of("17", "31") or len(systems) > 1 else disks)] + empty),
+        "virtualCPUs": next((processors(c) for c in reversed(of("3")) if c.keys() & {"virtualquantity", "num_of_sockets"}), 0) or 1,
+        "disks": sorted([capacity(disks[n]) if n in disks else sizes[n] for n in (used if drives or len(systems) > 1 else disks)] + empty),
         "media": sum("/file/" in c.get("hostresource", "") for c in of("15", "16")),
-        "networks": [n.get("connection") or "unnamed" for n in of("10")],
+        "devices": [f"xvd{chr(97 + number)}" for number in positions] or None,
+        "networks": None if adapters or positions or not all(connections) else connections,
+        "shared networks": sharing(networks or [name or place for place, name in enumerate(connections)]),
         "macs": [n["address"].lower().replace("-", ":") for n in of("10") if n.get("address")] or None,
-        "firmware": "uefi" if settings.get("firmware") == "efi" else "bios",
+        "firmware": "uefi" if settings.get("firmware") == "efi" else None if re.search(b"xenovf|<Firmware|<BiosType", data) else "bios",
         "uuid": settings.get("uuid"),
     }
 
@@ -146,16 +168,28 @@ def judge(descriptor, folder, ovm):
         "disks": sorted(d["sizeMiB"] for d in machine["disks"] if not d["isCDROM"]),
         "media": sum(d["isCDROM"] and "source" in d for d in machine["disks"]),
         "networks": [i["formerNetwork"] for i in machine["interfaces"]],
+        "shared networks": sharing([i["formerNetwork"] for i in machine["interfaces"]]),
+        "devices": sorted(d["device"] for d in machine["disks"] if not d["isCDROM"]),
+        "number of disks": sum(not d["isCDROM"] for d in machine["disks"]),
+        "number of interfaces": len(machine["interfaces"]),
         "macs": [i["mac"] for i in machine["interfaces"] if "mac" in i],
     }
+    reader = foreign_readers.virt_v2v if descriptor.suffix == ".vmx" else foreign_readers.cot
+    foreign = reader(descriptor, files, folder)
     try:
-        differences = {key: (value, found.get(key)) for key, value in expected().items() if value is not None and value != found.get(key)}
+        differences = [
+            f"{who}: {key} {value}, not {found.get(key)}" for who, reading in [("this script", expected()), (reader.__name__, foreign or {})]
+            for key, value in reading.items() if value is not None and value != found.get(key)]
     except (KeyError, ValueError) as error:
-        differences = {"the second reading fails": error}
-    return ("wrong", f"{differences} {machine['notes']}") if differences else ("right", "")
+        differences = [f"the reading of this script fails: {error}"]
+    if differences:
+        return "wrong", f"{differences} {machine.get('unusableParts')}"
+    return ("right", "") if foreign else ("unconfirmed", f"{reader.__name__} cannot read it")
 
 
-def main(program, descriptors):
+def main(program, further=None):
+    samples = sorted((pathlib.Path(__file__).parent / "samples").iterdir())
+    others = sorted(p for p in pathlib.Path(further).rglob("*") if p.suffix in (".ovf", ".vmx")) if further else []
     counts = collections.Counter()
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
@@ -166,9 +200,9 @@ def main(program, descriptors):
         demo = [program, "pool", "demo", "--small", "--dir", folder / "pool"]
         subprocess.run(demo + ["--servers", "1", "--detach"], check=True, capture_output=True)
         try:
-            for descriptor in sorted(p for p in pathlib.Path(descriptors).rglob("*") if p.suffix in (".ovf", ".vmx")):
+            for descriptor in samples + others:
                 verdict, reason = judge(descriptor, folder, ovm)
-                counts[verdict] += 1
+                counts["wrong" if descriptor in samples and verdict != "right" else verdict] += 1
                 if reason:
                     print(verdict, descriptor.name, reason, sep="\t", flush=True)
         finally:
@@ -178,4 +212,4 @@ def main(program, descriptors):
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if len(sys.argv) == 3 else __doc__)
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) in (2, 3) else __doc__)
