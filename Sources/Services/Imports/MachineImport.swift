@@ -80,7 +80,7 @@ package struct MachineImport: Sendable {
         settings.chooseCards()
         if choices.kind == .disk {
             addresses = GuestAddresses(of: name, in: settings.interfaces.map { $0.bridge ?? "" }, state)
-            notes.add(addresses?.notes ?? [])
+            notes.add(addresses?.advice.map { $0.text } ?? [])
             settings.uuid = choices.wanted.newIdentity == true ? nil : machine.uuid?.description
             settings.oracle.summary = machine.summary.isEmpty ? nil : machine.summary
             if machine.uuid == nil, !contents.machines.isEmpty { notes.add("The package has no UUID, so the machine gets a new one.") }
@@ -108,6 +108,7 @@ package struct MachineImport: Sendable {
         document.interfaces = networks.documents
         document.unusableParts = parts.documents
         document.notes = notes.sentences
+        document.commands = addresses?.advice.map { $0.command } ?? []
         document.size = machine.size.isEmpty ? nil : machine.size
         document.machines = names
         document.sizes = sizes.filter { !$0.size.isEmpty }.map {

@@ -3,6 +3,8 @@ package import PoolStateMachine
 
 /// A guest that moves in has its IP addresses already. With a new one from a range, the filter would drop all its packets.
 package struct GuestAddresses: Sendable {
+    /// The notes without their commands, and these commands.
+    package private(set) var advice: [(text: String, command: String)] = []
     /// One for each interface in a network with a range.
     package private(set) var notes: [String] = []
     private let hasNetworks: Bool
@@ -11,11 +13,10 @@ package struct GuestAddresses: Sendable {
     package init(of machine: String, in networks: [String], _ state: PoolView) {
         hasNetworks = state.formatVersion >= NetworkLimits.format
         for (index, network) in networks.enumerated() where state.network(network)?.ranges.isEmpty == false {
-            notes.append(
-                """
-                Network \(network) has an address range. If \(machine) uses an address of that range, its packets are dropped until you \
-                run `ovm vm nic set \(machine) \(index) --ip ADDRESS`.
-                """)
+            let cause = "Network \(network) has an address range. If \(machine) uses an address of that range, its packets are dropped"
+            let command = "ovm vm nic set \(machine) \(index) --ip ADDRESS"
+            notes.append("\(cause) until you run `\(command)`.")
+            advice.append(("\(cause) until you enter that address for interface \(index).", command))
         }
     }
 

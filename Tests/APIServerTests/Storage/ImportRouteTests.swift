@@ -129,7 +129,9 @@ struct ImportRouteTests {
         let made = try #require(try await send(Self.mapping.replacing("shop", with: "lan")).made)
 
         let machine = try #require(await VirtualMachineName(made.name).flatMap(scene.gateway.state.machine))
-        #expect(machine.requirements.interfaces.map(\.settings.addresses.count) == [0, 0] && made.notes.contains { $0.contains("--ip") })
+        #expect(
+            machine.requirements.interfaces.map(\.settings.addresses.count) == [0, 0] && made.commands.contains { $0.contains("--ip") })
+        #expect(!made.notes.contains { $0.contains("`ovm") })
     }
 
     @Test("an unusable part stops a machine and a template until it is named, and a guest from Xen keeps its devices")

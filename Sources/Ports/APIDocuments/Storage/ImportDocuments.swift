@@ -69,6 +69,7 @@ package struct ImportDocument: APIObject {
     package var sizes: [ImportSizeDocument] = []
     package var unusableParts: [UnusablePartDocument] = []
     package var notes: [String] = []
+    package var commands: [String] = []
     package var obstacles: [RemedyDocument] = []
     package var task: UInt64?
 
@@ -90,6 +91,7 @@ package struct ImportDocument: APIObject {
             Field("sizes", "The sizes that the package offers, with the default first."),
             Field("unusableParts", "The parts that the machine cannot get. Each one stops the import, unless `leaveOut` has its name."),
             Field("notes", "Sentences about everything that is left out or changed."),
+            Field("commands", "The `ovm` commands that enter the addresses of the guest, if `notes` advises that."),
             Field("obstacles", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
             Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
         ])

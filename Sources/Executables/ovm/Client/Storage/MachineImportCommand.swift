@@ -55,7 +55,7 @@ struct MachineImportCommand: AsyncParsableCommand {
             }
             let machine = try await transfer.run(client) { package in
                 let begun = try await client.importMachine(request(package, leaveOut))
-                Console.warn(begun.notes)
+                Console.warn(begun.notes + begun.commands.map { "To enter the address of the guest, run `\($0)`." })
                 if let task = begun.task { try await client.finishImport(task, of: begun.name) }
                 return begun
             }
