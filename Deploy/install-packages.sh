@@ -32,6 +32,8 @@ case $purpose in
   ansible) packages=(ansible-core python3) ;;
   # For `make test-all SUITES=imports`. The libraries are for virt-v2v: see install-readers.sh in Tests/System/Imports.
   imports) packages=(python3 python3-venv qemu-utils bubblewrap libnbd0 libosinfo-1.0-0 libvirt0 libjansson4 libfuse2) ;;
+  # For `make test-all SUITES=esxi`. govmomi has a simulator of ESXi.
+  esxi) packages=(golang-go golang-github-vmware-govmomi-dev curl openssl) ;;
   # For `make test-all SUITES=model`. Spin writes a C program for each check.
   model) packages=(spin gcc libc6-dev) ;;
   # For `make package`. mmdebstrap fetches the Xen headers of the other release.
@@ -61,7 +63,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports model package firmware uefi servers cloud-init cloud-writers laboratory debian-guest benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory debian-guest benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

@@ -30,7 +30,8 @@ struct Scene {
     init(
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none, consoles: (any ConsoleGateway)? = nil, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
-        rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil, forwarding: (any MemberForwarding)? = nil
+        rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil, forwarding: (any MemberForwarding)? = nil,
+        esxi: (any ESXiPort)? = nil
     ) async throws {
         archive = FakeArchive(pool: gateway)
         authority = try CertificateAuthority.create(pool: Self.pool)
@@ -38,7 +39,7 @@ struct Scene {
             gateway: gateway, archive: archive, issuer: CurrentAuthority(authority), clock: gateway.clock, monitoring: monitoring,
             review: review,
             consoles: consoles, audit: audit, volumes: volumes, signOn: signOn, backups: backups, pages: pages, rehearsals: rehearsals,
-            forwarding: forwarding)
+            forwarding: forwarding, esxi: esxi)
         operatorKey = try PrivateKey.generate()
         let admin = AccountDefinition(
             name: "admin", role: .administrator, token: Self.digest("admin-secret"), certificateKey: operatorKey.publicKeyFingerprint)

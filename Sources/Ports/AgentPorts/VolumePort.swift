@@ -204,6 +204,8 @@ package struct VolumeError: Error, Hashable, Sendable {
         /// The bytes do not begin where the upload ended.
         case wrongOffset(expected: Int64)
         case full
+        /// Another computer does not answer, or is busy. A later attempt may succeed.
+        case interrupted
         case other
     }
 

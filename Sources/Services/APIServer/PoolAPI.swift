@@ -29,6 +29,7 @@ package final class PoolAPI: Sendable {
     let alerts: (any AlertPort)?
     let backups: (any BackupPort)?
     let volumes: any VolumePort
+    let esxi: (any ESXiPort)?
     let pages: (any PageSource)?
     let rehearsals: (any RehearsalPlayer)?
     let forwarding: (any MemberForwarding)?
@@ -70,6 +71,7 @@ package final class PoolAPI: Sendable {
         CertificateHandlers.routes,
         ConsoleHandlers.routes,
         DeviceHandlers.routes,
+        ESXiHandlers.routes,
         EventHandlers.routes,
         ExplanationHandlers.routes,
         ExportHandlers.routes,
@@ -133,6 +135,7 @@ package final class PoolAPI: Sendable {
     ///   - rehearsals: plays faults on a copy of the pool; nil if this agent has no simulator.
     ///   - forwarding: passes the uploads of browsers on to other servers; nil redirects them too.
     ///   - crashes: names the requests that are in work, if the agent crashes.
+    ///   - esxi: reads the machines of ESXi hosts; nil if this agent cannot.
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
@@ -141,7 +144,8 @@ package final class PoolAPI: Sendable {
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), alerts: (any AlertPort)? = nil,
         backups: (any BackupPort)? = nil,
         pages: (any PageSource)? = nil,
-        rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil, crashes: CrashRecord? = nil
+        rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil, crashes: CrashRecord? = nil,
+        esxi: (any ESXiPort)? = nil
     ) {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
@@ -157,6 +161,7 @@ package final class PoolAPI: Sendable {
         self.signOn = signOn
         self.alerts = alerts
         self.backups = backups
+        self.esxi = esxi
         self.pages = pages
         self.rehearsals = rehearsals
         self.forwarding = forwarding

@@ -88,7 +88,7 @@ export const Preview = ({ machine }) => html`
 
 /**
  * The choices within a package. `machine`: the result of the last dry run.
- * @param {Editing & { file: API.Volume, machine?: API.Import }} props
+ * @param {Editing & { file?: API.Volume, machine?: API.Import }} props
  */
 export const PackageFields = ({ file, machine, values, change }) => html`
   ${machine && machine.machines.length > 1 && html`
@@ -128,7 +128,7 @@ export const PackageFields = ({ file, machine, values, change }) => html`
       />
     `;
   })}
-  ${file.contents?.members.some((image) => image.unrecognised) && html`
+  ${file?.contents?.members.some((image) => image.unrecognised) && html`
     <${Check}
       label="Use it as raw data"
       help="It has no known and complete partition table or file system."

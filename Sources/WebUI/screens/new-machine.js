@@ -18,6 +18,7 @@ import { PlacementPicture } from "../components/picture.js";
 import {
   BootField, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
+import { ESXiSource } from "./new-from-esxi.js";
 import { NetworkMappings, PackageFields, PackageSource, Preview, useTrial } from "./new-from-package.js";
 import { NONE, USUAL, create } from "./new-requests.js";
 
@@ -273,6 +274,7 @@ function Form({ view, ways }) {
       <div>
         ${way === "config" && html`<${ConfigSource} ...${editing} />`}
         ${way === "import" && html`<${PackageSource} view=${view} name=${source} />`}
+        ${way === "import" && !source && html`<${ESXiSource} />`}
         ${(way === "template" || way === "iso") && (source ? html`
           <${Sources} label=${WAYS[way]} choices=${choices} chosen=${source} choose=${choose} />
         ` : html`

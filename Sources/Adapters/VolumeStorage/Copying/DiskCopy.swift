@@ -88,7 +88,7 @@ struct DiskCopy {
     }
 
     /// Compares the buffer with itself, one byte further. That is as fast as memcmp(3).
-    private static func isZero(_ bytes: UnsafeRawBufferPointer) -> Bool {
+    static func isZero(_ bytes: UnsafeRawBufferPointer) -> Bool {
         guard let start = bytes.baseAddress, bytes[0] == 0 else { return bytes.isEmpty }
         return memcmp(start, start + 1, bytes.count - 1) == 0
     }

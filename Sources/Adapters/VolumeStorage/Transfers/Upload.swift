@@ -77,7 +77,7 @@ final class Upload: Sendable {
     }
 
     private func store(_ bytes: [UInt8], at offset: Int64, _ writer: inout Writer) throws(StorageStop) {
-        try writer.file.write(bytes, at: offset)
+        try writer.file.appendWithHoles(bytes, at: offset)
         writer.digest?.add(bytes)
         let received = offset + Int64(bytes.count)
         if received - writer.recorded >= stride {
@@ -148,6 +148,28 @@ final class Upload: Sendable {
             } catch { return .failure(error) }
         }
         return try result.get()
+    }
+}
+
+extension OpenFile {
+    /// Zeros take no space. `offset` must be the end of the file.
+    fileprivate func appendWithHoles(_ bytes: [UInt8], at offset: Int64) throws(StorageStop) {
+        let unit = 64 << 10
+        let result: Result<Void, StorageStop> = bytes.withUnsafeBytes { buffer in
+            do throws(StorageStop) {
+                var done = 0
+                for start in stride(from: 0, to: buffer.count, by: unit) {
+                    let end = min(start + unit, buffer.count)
+                    guard DiskCopy.isZero(UnsafeRawBufferPointer(rebasing: buffer[start..<end])) else { continue }
+                    try self.write(UnsafeRawBufferPointer(rebasing: buffer[done..<start]), at: offset + Int64(done))
+                    done = end
+                }
+                try self.write(UnsafeRawBufferPointer(rebasing: buffer[done...]), at: offset + Int64(done))
+                if done == buffer.count { try setLength(offset + Int64(done)) }
+                return .success(())
+            } catch { return .failure(error) }
+        }
+        try result.get()
     }
 }
 

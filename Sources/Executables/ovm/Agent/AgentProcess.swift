@@ -185,7 +185,7 @@ struct AgentProcess {
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
             alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess(),
-            forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes)
+            forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes, esxi: ESXiReader())
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let restoreTests = RestoreTester(

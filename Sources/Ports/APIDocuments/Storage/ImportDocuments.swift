@@ -14,6 +14,7 @@ extension API {
 
 package struct ImportMachineRequest: APIObject {
     package var package: String
+    package var esxi: ESXiLoginRequest?
     package var name: String?
     package var machine: String?
     package var size: String?
@@ -31,7 +32,8 @@ package struct ImportMachineRequest: APIObject {
     package static let schema = SchemaNotes(
         "ImportMachine", "A virtual machine from another hypervisor.",
         [
-            Field("package", .volumeName, "The name of the uploaded package."),
+            Field("package", "The name of the uploaded package. With `esxi`, the name of a machine on that host."),
+            Field("esxi", "An ESXi host, for a dry run before the machine is copied. It needs the role `administrator`."),
             Field("name", .newMachineName, "The name of the machine (default: made from its name in the package)."),
             Field("machine", "The name of one machine in the package. It is needed only if the package has several."),
             Field("size", "One of the sizes that an appliance offers (default: the default of the appliance)."),
@@ -72,6 +74,7 @@ package struct ImportDocument: APIObject {
     package var commands: [String] = []
     package var obstacles: [RemedyDocument] = []
     package var task: UInt64?
+    package var copy: ESXiPackageDocument?
 
     package static let schema = SchemaNotes(
         "Import", "The virtual machine that an import makes, and everything that it leaves out.",
@@ -94,6 +97,7 @@ package struct ImportDocument: APIObject {
             Field("commands", "The `ovm` commands that enter the addresses of the guest, if `notes` advises that."),
             Field("obstacles", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
             Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
+            Field("copy", "The package that POST /v1/esxi/copies can fill; absent without `esxi`."),
         ])
 
     package init(name: String) { self.name = name }

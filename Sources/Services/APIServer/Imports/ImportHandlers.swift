@@ -16,17 +16,13 @@ struct ImportHandlers: Handlers {
     let api: PoolAPI
 
     func importMachine(_ request: APIRequest, _ wanted: ImportMachineRequest) async throws(APIRefusal) -> Reply<ImportDocument> {
+        if let host = wanted.esxi { return try await ESXiHandlers(api: api).tryImport(request, wanted, from: host) }
         let (choices, caller) = (try ImportChoices(wanted, making: .disk), try await callers.caller(of: request))
         let read = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             try MachineImport(choices, by: caller, state)
         }
         let plan = read.document
-        let machine = try MachineReading(plan.draft.text)
-        let requirements = plan.addresses?.kept(in: machine.requirements) ?? machine.requirements
-        let definition = MachineDefinition(
-            name: machine.name, uuid: machine.uuid, configuration: plan.draft.text, requirements: requirements,
-            preferredServers: [], configuredName: machine.configuredName, group: choices.group,
-            hostSettings: api.review.hostSettings(of: machine.configuration), volumes: plan.draft.volumes)
+        let definition = try self.definition(of: plan, choices)
         var document = plan.document
         guard wanted.dryRun != true else {
             let refusal = try await writes.refusal(of: .createMachine(definition), for: request)
@@ -42,8 +38,17 @@ struct ImportHandlers: Handlers {
         return Reply(document, try await writes.lookAfter(written) { _, _ in })
     }
 
+    func definition(of plan: MachineImport, _ choices: ImportChoices) throws(APIRefusal) -> MachineDefinition {
+        let machine = try MachineReading(plan.draft.text)
+        let requirements = plan.addresses?.kept(in: machine.requirements) ?? machine.requirements
+        return MachineDefinition(
+            name: machine.name, uuid: machine.uuid, configuration: plan.draft.text, requirements: requirements,
+            preferredServers: [], configuredName: machine.configuredName, group: choices.group,
+            hostSettings: api.review.hostSettings(of: machine.configuration), volumes: plan.draft.volumes)
+    }
+
     /// The usual remedies for a duplicate are about a vm.cfg, and an import has none.
-    private static func explained(_ refusal: APIRefusal) -> APIRefusal {
+    static func explained(_ refusal: APIRefusal) -> APIRefusal {
         guard [Message.uuidTaken.code, Message.addressTaken.code].contains(refusal.problem.code) else { return refusal }
         var explained = refusal
         explained.problem.remedy = RemedyDocument(

@@ -175,6 +175,8 @@ enum OpenAPIProblems {
             BackupFileHandlers.unreadable("/xvda1/etc", of: "4f2a9c1e", detail: "the reading takes too long")
         case "receiveUpload": UploadHandlers.wrongOffset(0, expected: 1_048_576)
         case "openConsole", "openDisplay", "showConsoleLog": ConsoleHandlers.withoutConsole("web01", MachineStatus.poweredOff.rawValue)
+        case "showESXiCertificate", "listESXiMachines", "copyFromESXi":
+            ESXiHandlers.refusal("The certificate of esx1:443 cannot be read. Check that this is the address of an ESXi host.")
         case let name where SnapshotHandlers.conflicts[name] != nil: APIRefusal(SnapshotHandlers.conflicts[name] ?? offAlready)
         case let name where NetworkHandlers.conflicts[name] != nil: APIRefusal(NetworkHandlers.conflicts[name] ?? offAlready)
         default: APIRefusal(conflicts[operation.identifier] ?? storageConflicts[operation.identifier] ?? offAlready)

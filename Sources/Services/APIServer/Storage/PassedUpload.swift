@@ -21,7 +21,7 @@ struct PassedUpload: Sendable {
     private let path: String
 
     /// The header fields of the other server that the browser gets.
-    private static let returnedHeaders = Set(
+    static let returnedHeaders = Set(
         [
             "Content-Type", "Cache-Control", "Retry-After", "WWW-Authenticate", ResumableUpload.versionHeader, ResumableUpload.offsetHeader,
             ResumableUpload.lengthHeader, APIHeader.master, APIHeader.term, APIHeader.index, APIHeader.servers,

@@ -235,7 +235,7 @@ extension APIRefusal {
             switch error.kind {
             case .unknownUpload: .gone
             case .wrongOffset: .conflict
-            case .full, .other: .storageUnavailable
+            case .full, .interrupted, .other: .storageUnavailable
             }
         let shown = Message.foreign(error.message).shown
         self.init(kind, cause: shown.sentence ?? "", remedy: shown.remedy)

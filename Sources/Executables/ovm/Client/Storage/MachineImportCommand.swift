@@ -19,6 +19,11 @@ struct MachineImportCommand: AsyncParsableCommand {
             A dry run uploads the file, because a server checks it. The file stays in the pool, so the import does not send it again. \
             If an upload is interrupted, run the same command again to resume it.
 
+            An administrator can import straight from an ESXi host. The machine must be off there. The command asks for the password, \
+            or reads it from standard input. Without a machine, it lists all machines with what would stop each import.
+
+              ovm vm import esxi://root@esx1
+              ovm vm import esxi://root@esx1/erp
               ovm vm import erp.ova --dry-run
               ovm vm import erp.ova --map-network "VM Network=shop"
               ovm vm import datastore1/erp/ --name erp --os windows
@@ -33,38 +38,78 @@ struct MachineImportCommand: AsyncParsableCommand {
     var newIdentity = false
     @Flag(help: "Only show the machine, and everything that would be left out.")
     var dryRun = false
+    @Option(help: ArgumentHelp("The SHA-256 of the ESXi host's certificate. You are then not asked to confirm it.", valueName: "digits"))
+    var fingerprint: String?
 
     func validate() throws {
+        if source.source.hasPrefix(ESXiAddress.scheme) {
+            guard ESXiAddress(source.source) != nil else {
+                throw ValidationError("Write the address like esxi://root@esx1/erp, without a password. The command asks for the password.")
+            }
+            guard source.digest == nil else { throw ValidationError("--sha256 is for a file. For a certificate, use --fingerprint.") }
+        } else if fingerprint != nil {
+            throw ValidationError("--fingerprint is only for an address like esxi://root@esx1/erp.")
+        }
         guard let name = source.name, VirtualMachineName(name) == nil else { return }
         throw ValidationError("--name needs 1 to 80 characters (A-Z a-z 0-9 . _ -), and begins with a letter or a digit.")
     }
 
     func run() async throws {
+        if let address = ESXiAddress(source.source) { return try await run(from: address) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let leaveOut = try choices.leftOutOfUpload(of: source)
             let transfer = PackageImport(source: source, isKeptAfterRefusal: true)
             guard !dryRun else {
                 let package = try await transfer.upload(client)
                 defer { Console.note(PackageImport.advice(about: package.name)) }
-                let machine = try await client.importMachine(request(package, leaveOut))
-                try console.show(machine) { ImportText.properties(of: machine) }
-                if console.answers.isForPeople { Console.warn(machine.notes) }
-                for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
-                guard machine.obstacles.isEmpty else { throw ExitCode(1) }
-                return
+                return try show(try await client.importMachine(request(package.name, leaveOut)), console)
             }
-            let machine = try await transfer.run(client) { package in
-                let begun = try await client.importMachine(request(package, leaveOut))
-                Console.warn(begun.notes + begun.commands.map { "To enter the address of the guest, run `\($0)`." })
-                if let task = begun.task { try await client.finishImport(task, of: begun.name) }
-                return begun
-            }
-            try console.confirm(machine, "\(machine.name) was imported. To start it, run `ovm vm start \(machine.name)`.")
+            try confirm(try await transfer.run(client) { try await make(request($0.name, leaveOut), client) }, console)
         }
     }
 
-    private func request(_ package: VolumeDocument, _ leaveOut: [String]?) -> ImportMachineRequest {
-        var request = ImportMachineRequest(package: package.name, name: source.name)
+    private func run(from address: ESXiAddress) async throws {
+        try await ClientSession.run(options, reason: reason.reason, limits: ESXiImport.limits) { client, console in
+            let leaveOut: [String]? = choices.leaveOut.isEmpty ? nil : choices.leaveOut
+            let host = try await ESXiImport(address, fingerprint: fingerprint, client)
+            guard let name = address.machine else { return try await host.list(console) { request($0, leaveOut) } }
+            guard !dryRun else { return try show(try await host.trial(request(name, leaveOut)), console) }
+            let package = try await host.fetch(request(name, leaveOut))
+            let machine = try await client.use(
+                package: package, isKeptAfterRefusal: true, onKept: { Console.note(PackageImport.advice(about: package)) },
+                { try await make(request(package, leaveOut), client) })
+            try confirm(machine, console)
+        }
+    }
+
+    private func show(_ machine: ImportDocument, _ console: Console) throws {
+        try console.show(machine) { ImportText.properties(of: machine) }
+        if console.answers.isForPeople { Console.warn(machine.notes) }
+        for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
+        guard machine.obstacles.isEmpty else { throw ExitCode(1) }
+    }
+
+    private func confirm(_ machine: ImportDocument, _ console: Console) throws {
+        try console.confirm(machine, "\(machine.name) was imported. To start it, run `ovm vm start \(machine.name)`.")
+    }
+
+    private func make(_ wanted: ImportMachineRequest, _ client: PoolClient) async throws -> ImportDocument {
+        let begun = try await client.importMachine(wanted)
+        Console.warn(begun.notes + begun.commands.map { "To enter the address of the guest, run `\($0)`." })
+        if let task = begun.task {
+            try await client.finishImport(task) {
+                // The pool has deleted the machine. The next attempt needs the room of its disks.
+                let deletion = try await client.tasks().elements.first {
+                    $0.id > task && $0.kind == PoolTaskKind.deleteDisks.rawValue && $0.target == begun.name
+                }
+                if let deletion { _ = try await client.finish(deletion.id) }
+            }
+        }
+        return begun
+    }
+
+    private func request(_ package: String, _ leaveOut: [String]?) -> ImportMachineRequest {
+        var request = ImportMachineRequest(package: package, name: source.name)
         request.size = choices.size
         request.networks = choices.networks
         request.leaveOut = leaveOut
