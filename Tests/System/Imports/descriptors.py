@@ -178,7 +178,8 @@ def judge(descriptor, folder, ovm):
     foreign = reader(descriptor, files, folder)
     try:
         differences = [
-            f"{who}: {key} {value}, not {found.get(key)}" for who, reading in [("this script", expected()), (reader.__name__, foreign or {})]
+            f"{who}: {key} {value}, not {found.get(key)}"
+            for who, reading in [("this script", expected()), (reader.__name__, foreign or {})]
             for key, value in reading.items() if value is not None and value != found.get(key)]
     except (KeyError, ValueError) as error:
         differences = [f"the reading of this script fails: {error}"]

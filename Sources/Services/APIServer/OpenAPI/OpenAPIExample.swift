@@ -98,7 +98,7 @@ enum OpenAPIExample {
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
         "BackupTarget.warnings", "Restore.disk", "Volume.formerUse", "Meta.warnings", "Volume.remedy", "Template.remedy",
         "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.obstacles",
-        "ImportMachine.machine", "CreateTemplate.machine",
+        "ImportMachine.machine", "CreateTemplate.machine", "ImportMachine.leaveOut", "CreateTemplate.leaveOut",
         "Template.notes", "CreateTemplate.size", "CreateTemplate.networks", "CreateTemplate.firmware", "CreateTemplate.os",
         "CreateVolume.restoreFrom", "CreateVolume.format", "CreateTemplate.format", "ChangeVolume.name", "ChangeVolume.group",
     ]
@@ -166,6 +166,8 @@ enum OpenAPIExample {
         "notes": "This virtual machine was public in Oracle VM, but is not public in this pool.",
         "Template.description": "Debian 12 with cloud-init", "PackageMember.name": "disk1.vmdk",
         "Import.notes": "These devices are left out: \"Floppy drive 1\".", "formerNetwork": "VM Network", "size": "small",
+        "UnusablePart.name": "serial0", "UnusablePart.cause": "The pool does not know this device, or cannot provide it.",
+        "Import.commands": "ovm vm nic set web01 0 --ip ADDRESS",
         "ImportSize.name": "small", "ImportedDisk.source": "disk1.vmdk", "ImportedInterface.mac": "00:50:56:8a:10:07",
         "Volume.uploadTo": "https://10.0.0.1:4443/v1/uploads/117",
         "phase": "waiting for the guest to shut down", "cause": "The guest was asked to stop.",
