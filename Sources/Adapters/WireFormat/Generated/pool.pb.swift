@@ -176,6 +176,12 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._failedRepositories = newValue}
   }
 
+  /// Those of them that hang.
+  var silentRepositories: [WireUuid] {
+    get {_storage._silentRepositories}
+    set {_uniqueStorage()._silentRepositories = newValue}
+  }
+
   var networkFaults: [WireNetworkFault] {
     get {_storage._networkFaults}
     set {_uniqueStorage()._networkFaults = newValue}
@@ -279,6 +285,14 @@ nonisolated struct WireInterface: Sendable {
   var isTrusted: Bool = false
 
   var isRestored: Bool = false
+
+  var setsOwnAddress: Bool = false
+
+  var parkedAddresses: [WireStaticAddress] = []
+
+  var isUnplugged: Bool = false
+
+  var vlans: [String] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4314,6 +4328,8 @@ nonisolated struct WireExportedGuest: Sendable {
 
   var networks: [String] = []
 
+  var domainType: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4850,54 +4866,101 @@ nonisolated struct WireImportOmission: Sendable {
   init() {}
 }
 
-nonisolated struct WirePackagedMachine: Sendable {
+nonisolated struct WirePackagedMachine: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var name: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  var mebibytes: Int64 = 0
+  var mebibytes: Int64 {
+    get {_storage._mebibytes}
+    set {_uniqueStorage()._mebibytes = newValue}
+  }
 
-  var virtualCpus: Int64 = 0
+  var virtualCpus: Int64 {
+    get {_storage._virtualCpus}
+    set {_uniqueStorage()._virtualCpus = newValue}
+  }
 
   /// Only before data format 5: the number of interfaces.
-  var interfaces: Int64 = 0
+  var interfaces: Int64 {
+    get {_storage._interfaces}
+    set {_uniqueStorage()._interfaces = newValue}
+  }
 
-  var size: String = String()
+  var size: String {
+    get {_storage._size}
+    set {_uniqueStorage()._size = newValue}
+  }
 
-  var summary: String = String()
+  var summary: String {
+    get {_storage._summary}
+    set {_uniqueStorage()._summary = newValue}
+  }
 
   var uuid: WireUuid {
-    get {_uuid ?? WireUuid()}
-    set {_uuid = newValue}
+    get {_storage._uuid ?? WireUuid()}
+    set {_uniqueStorage()._uuid = newValue}
   }
   /// Returns true if `uuid` has been explicitly set.
-  var hasUuid: Bool {self._uuid != nil}
+  var hasUuid: Bool {_storage._uuid != nil}
   /// Clears the value of `uuid`. Subsequent reads from it will return its default value.
-  mutating func clearUuid() {self._uuid = nil}
+  mutating func clearUuid() {_uniqueStorage()._uuid = nil}
 
-  var firmware: String = String()
+  var firmware: String {
+    get {_storage._firmware}
+    set {_uniqueStorage()._firmware = newValue}
+  }
 
-  var system: String = String()
+  var system: String {
+    get {_storage._system}
+    set {_uniqueStorage()._system = newValue}
+  }
 
-  var domainType: String = String()
+  var domainType: String {
+    get {_storage._domainType}
+    set {_uniqueStorage()._domainType = newValue}
+  }
 
-  var networks: [WirePackagedInterface] = []
+  var networks: [WirePackagedInterface] {
+    get {_storage._networks}
+    set {_uniqueStorage()._networks = newValue}
+  }
 
-  var disks: [String] = []
+  var disks: [String] {
+    get {_storage._disks}
+    set {_uniqueStorage()._disks = newValue}
+  }
 
-  var drives: [String] = []
+  var drives: [String] {
+    get {_storage._drives}
+    set {_uniqueStorage()._drives = newValue}
+  }
 
-  var omissions: [WireImportOmission] = []
+  var omissions: [WireImportOmission] {
+    get {_storage._omissions}
+    set {_uniqueStorage()._omissions = newValue}
+  }
 
-  var configuration: String = String()
+  var configuration: String {
+    get {_storage._configuration}
+    set {_uniqueStorage()._configuration = newValue}
+  }
+
+  var devices: [String] {
+    get {_storage._devices}
+    set {_uniqueStorage()._devices = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _uuid: WireUuid? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WirePackageContents: Sendable {
@@ -9072,6 +9135,11 @@ nonisolated struct WireNextStart: @unchecked Sendable {
   /// Clears the value of `devices`. Subsequent reads from it will return its default value.
   mutating func clearDevices() {_uniqueStorage()._devices = nil}
 
+  var administrators: [UInt64] {
+    get {_storage._administrators}
+    set {_uniqueStorage()._administrators = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -11248,6 +11316,15 @@ nonisolated struct WireNetworkChange: Sendable {
   /// Clears the value of `isForEveryone`. Subsequent reads from it will return its default value.
   mutating func clearIsForEveryone() {self._isForEveryone = nil}
 
+  var dhcp: Bool {
+    get {_dhcp ?? false}
+    set {_dhcp = newValue}
+  }
+  /// Returns true if `dhcp` has been explicitly set.
+  var hasDhcp: Bool {self._dhcp != nil}
+  /// Clears the value of `dhcp`. Subsequent reads from it will return its default value.
+  mutating func clearDhcp() {self._dhcp = nil}
+
   var ranges: WireTextList {
     get {_ranges ?? WireTextList()}
     set {_ranges = newValue}
@@ -11256,6 +11333,15 @@ nonisolated struct WireNetworkChange: Sendable {
   var hasRanges: Bool {self._ranges != nil}
   /// Clears the value of `ranges`. Subsequent reads from it will return its default value.
   mutating func clearRanges() {self._ranges = nil}
+
+  var excluded: WireTextList {
+    get {_excluded ?? WireTextList()}
+    set {_excluded = newValue}
+  }
+  /// Returns true if `excluded` has been explicitly set.
+  var hasExcluded: Bool {self._excluded != nil}
+  /// Clears the value of `excluded`. Subsequent reads from it will return its default value.
+  mutating func clearExcluded() {self._excluded = nil}
 
   var gateways: WireTextList {
     get {_gateways ?? WireTextList()}
@@ -11284,6 +11370,15 @@ nonisolated struct WireNetworkChange: Sendable {
   /// Clears the value of `firewall`. Subsequent reads from it will return its default value.
   mutating func clearFirewall() {self._firewall = nil}
 
+  var searchDomains: WireTextList {
+    get {_searchDomains ?? WireTextList()}
+    set {_searchDomains = newValue}
+  }
+  /// Returns true if `searchDomains` has been explicitly set.
+  var hasSearchDomains: Bool {self._searchDomains != nil}
+  /// Clears the value of `searchDomains`. Subsequent reads from it will return its default value.
+  mutating func clearSearchDomains() {self._searchDomains = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -11291,10 +11386,13 @@ nonisolated struct WireNetworkChange: Sendable {
   fileprivate var _mtu: UInt32? = nil
   fileprivate var _groups: WireListChange? = nil
   fileprivate var _isForEveryone: Bool? = nil
+  fileprivate var _dhcp: Bool? = nil
   fileprivate var _ranges: WireTextList? = nil
+  fileprivate var _excluded: WireTextList? = nil
   fileprivate var _gateways: WireTextList? = nil
   fileprivate var _nameServers: WireTextList? = nil
   fileprivate var _firewall: WireListChange? = nil
+  fileprivate var _searchDomains: WireTextList? = nil
 }
 
 nonisolated struct WireNetworkReport: Sendable {
@@ -11313,54 +11411,60 @@ nonisolated struct WireNetworkReport: Sendable {
   init() {}
 }
 
-nonisolated struct WireNetworkCommand: Sendable {
+nonisolated struct WireNetworkCommand: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var network: String = String()
+  var network: String {
+    get {_storage._network}
+    set {_uniqueStorage()._network = newValue}
+  }
 
   var change: WireNetworkChange {
-    get {_change ?? WireNetworkChange()}
-    set {_change = newValue}
+    get {_storage._change ?? WireNetworkChange()}
+    set {_uniqueStorage()._change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  var hasChange: Bool {self._change != nil}
+  var hasChange: Bool {_storage._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  mutating func clearChange() {self._change = nil}
+  mutating func clearChange() {_uniqueStorage()._change = nil}
 
-  var kind: WireNetworkCommand.OneOf_Kind? = nil
+  var kind: OneOf_Kind? {
+    get {return _storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
   var create: WireNetworkKind {
     get {
-      if case .create(let v)? = kind {return v}
+      if case .create(let v)? = _storage._kind {return v}
       return WireNetworkKind()
     }
-    set {kind = .create(newValue)}
+    set {_uniqueStorage()._kind = .create(newValue)}
   }
 
   var set: Bool {
     get {
-      if case .set(let v)? = kind {return v}
+      if case .set(let v)? = _storage._kind {return v}
       return false
     }
-    set {kind = .set(newValue)}
+    set {_uniqueStorage()._kind = .set(newValue)}
   }
 
   var delete: Bool {
     get {
-      if case .delete(let v)? = kind {return v}
+      if case .delete(let v)? = _storage._kind {return v}
       return false
     }
-    set {kind = .delete(newValue)}
+    set {_uniqueStorage()._kind = .delete(newValue)}
   }
 
   var report: WireNetworkReport {
     get {
-      if case .report(let v)? = kind {return v}
+      if case .report(let v)? = _storage._kind {return v}
       return WireNetworkReport()
     }
-    set {kind = .report(newValue)}
+    set {_uniqueStorage()._kind = .report(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -11375,7 +11479,7 @@ nonisolated struct WireNetworkCommand: Sendable {
 
   init() {}
 
-  fileprivate var _change: WireNetworkChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Whole settings, or a change of them.
@@ -11429,6 +11533,24 @@ nonisolated struct WireCloudInit: Sendable {
   /// Clears the value of `userData`. Subsequent reads from it will return its default value.
   mutating func clearUserData() {self._userData = nil}
 
+  var searchDomains: WireTextList {
+    get {_searchDomains ?? WireTextList()}
+    set {_searchDomains = newValue}
+  }
+  /// Returns true if `searchDomains` has been explicitly set.
+  var hasSearchDomains: Bool {self._searchDomains != nil}
+  /// Clears the value of `searchDomains`. Subsequent reads from it will return its default value.
+  mutating func clearSearchDomains() {self._searchDomains = nil}
+
+  var networkConfig: Data {
+    get {_networkConfig ?? Data()}
+    set {_networkConfig = newValue}
+  }
+  /// Returns true if `networkConfig` has been explicitly set.
+  var hasNetworkConfig: Bool {self._networkConfig != nil}
+  /// Clears the value of `networkConfig`. Subsequent reads from it will return its default value.
+  mutating func clearNetworkConfig() {self._networkConfig = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -11438,6 +11560,8 @@ nonisolated struct WireCloudInit: Sendable {
   fileprivate var _keys: WireTextList? = nil
   fileprivate var _nameServers: WireTextList? = nil
   fileprivate var _userData: Data? = nil
+  fileprivate var _searchDomains: WireTextList? = nil
+  fileprivate var _networkConfig: Data? = nil
 }
 
 nonisolated struct WireInterfaceChange: Sendable {
@@ -11469,12 +11593,44 @@ nonisolated struct WireInterfaceChange: Sendable {
   /// Clears the value of `isTrusted`. Subsequent reads from it will return its default value.
   mutating func clearIsTrusted() {self._isTrusted = nil}
 
+  var setsOwnAddress: Bool {
+    get {_setsOwnAddress ?? false}
+    set {_setsOwnAddress = newValue}
+  }
+  /// Returns true if `setsOwnAddress` has been explicitly set.
+  var hasSetsOwnAddress: Bool {self._setsOwnAddress != nil}
+  /// Clears the value of `setsOwnAddress`. Subsequent reads from it will return its default value.
+  mutating func clearSetsOwnAddress() {self._setsOwnAddress = nil}
+
+  var isUnplugged: Bool {
+    get {_isUnplugged ?? false}
+    set {_isUnplugged = newValue}
+  }
+  /// Returns true if `isUnplugged` has been explicitly set.
+  var hasIsUnplugged: Bool {self._isUnplugged != nil}
+  /// Clears the value of `isUnplugged`. Subsequent reads from it will return its default value.
+  mutating func clearIsUnplugged() {self._isUnplugged = nil}
+
+  var vlans: WireTextList {
+    get {_vlans ?? WireTextList()}
+    set {_vlans = newValue}
+  }
+  /// Returns true if `vlans` has been explicitly set.
+  var hasVlans: Bool {self._vlans != nil}
+  /// Clears the value of `vlans`. Subsequent reads from it will return its default value.
+  mutating func clearVlans() {self._vlans = nil}
+
+  var removesGateways: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _sharedAddresses: WireListChange? = nil
   fileprivate var _isTrusted: Bool? = nil
+  fileprivate var _setsOwnAddress: Bool? = nil
+  fileprivate var _isUnplugged: Bool? = nil
+  fileprivate var _vlans: WireTextList? = nil
 }
 
 nonisolated struct WireGuestRequest: Sendable {
@@ -11560,7 +11716,11 @@ nonisolated struct WireNetwork: Sendable {
 
   var isForEveryone: Bool = false
 
+  var dhcp: Bool = false
+
   var ranges: [String] = []
+
+  var excluded: [String] = []
 
   var gateways: [String] = []
 
@@ -11569,6 +11729,8 @@ nonisolated struct WireNetwork: Sendable {
   var firewall: [String] = []
 
   var changedAt: UInt64 = 0
+
+  var searchDomains: [String] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -11768,7 +11930,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{4}X\u{3}network_faults\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -11784,6 +11946,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _repositories: [WireRepositorySighting] = []
     var _failedChecks: [String] = []
     var _failedRepositories: [WireUuid] = []
+    var _silentRepositories: [WireUuid] = []
     var _networkFaults: [WireNetworkFault] = []
 
       // This property is used as the initial default value for new instances of the type.
@@ -11808,6 +11971,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _repositories = source._repositories
       _failedChecks = source._failedChecks
       _failedRepositories = source._failedRepositories
+      _silentRepositories = source._silentRepositories
       _networkFaults = source._networkFaults
     }
   }
@@ -11840,6 +12004,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._repositories) }()
         case 63: try { try decoder.decodeRepeatedStringField(value: &_storage._failedChecks) }()
         case 64: try { try decoder.decodeRepeatedMessageField(value: &_storage._failedRepositories) }()
+        case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._silentRepositories) }()
         case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._networkFaults) }()
         default: break
         }
@@ -11892,6 +12057,9 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._failedRepositories.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._failedRepositories, fieldNumber: 64)
       }
+      if !_storage._silentRepositories.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._silentRepositories, fieldNumber: 65)
+      }
       if !_storage._networkFaults.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._networkFaults, fieldNumber: 280)
       }
@@ -11917,6 +12085,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._repositories != rhs_storage._repositories {return false}
         if _storage._failedChecks != rhs_storage._failedChecks {return false}
         if _storage._failedRepositories != rhs_storage._failedRepositories {return false}
+        if _storage._silentRepositories != rhs_storage._silentRepositories {return false}
         if _storage._networkFaults != rhs_storage._networkFaults {return false}
         return true
       }
@@ -12048,7 +12217,7 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Interface"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}is_restored\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}is_restored\0\u{3}sets_own_address\0\u{3}parked_addresses\0\u{3}is_unplugged\0\u{1}vlans\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12064,6 +12233,10 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.sharedAddresses) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isTrusted) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isRestored) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.setsOwnAddress) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.parkedAddresses) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.isUnplugged) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.vlans) }()
       default: break
       }
     }
@@ -12098,6 +12271,18 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.isRestored != false {
       try visitor.visitSingularBoolField(value: self.isRestored, fieldNumber: 8)
     }
+    if self.setsOwnAddress != false {
+      try visitor.visitSingularBoolField(value: self.setsOwnAddress, fieldNumber: 9)
+    }
+    if !self.parkedAddresses.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.parkedAddresses, fieldNumber: 10)
+    }
+    if self.isUnplugged != false {
+      try visitor.visitSingularBoolField(value: self.isUnplugged, fieldNumber: 11)
+    }
+    if !self.vlans.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.vlans, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -12110,6 +12295,10 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.sharedAddresses != rhs.sharedAddresses {return false}
     if lhs.isTrusted != rhs.isTrusted {return false}
     if lhs.isRestored != rhs.isRestored {return false}
+    if lhs.setsOwnAddress != rhs.setsOwnAddress {return false}
+    if lhs.parkedAddresses != rhs.parkedAddresses {return false}
+    if lhs.isUnplugged != rhs.isUnplugged {return false}
+    if lhs.vlans != rhs.vlans {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19004,7 +19193,7 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ExportedGuest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}uuid\0\u{1}system\0\u{1}networks\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}uuid\0\u{1}system\0\u{1}networks\0\u{3}domain_type\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19015,6 +19204,7 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularMessageField(value: &self._uuid) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.system) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.networks) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.domainType) }()
       default: break
       }
     }
@@ -19034,6 +19224,9 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.networks.isEmpty {
       try visitor.visitRepeatedStringField(value: self.networks, fieldNumber: 3)
     }
+    if !self.domainType.isEmpty {
+      try visitor.visitSingularStringField(value: self.domainType, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -19041,6 +19234,7 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._uuid != rhs._uuid {return false}
     if lhs.system != rhs.system {return false}
     if lhs.networks != rhs.networks {return false}
+    if lhs.domainType != rhs.domainType {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19998,103 +20192,174 @@ nonisolated extension WireImportOmission: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackagedMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{1}size\0\u{1}summary\0\u{1}uuid\0\u{1}firmware\0\u{1}system\0\u{3}domain_type\0\u{1}networks\0\u{1}disks\0\u{1}drives\0\u{1}omissions\0\u{1}configuration\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{1}size\0\u{1}summary\0\u{1}uuid\0\u{1}firmware\0\u{1}system\0\u{3}domain_type\0\u{1}networks\0\u{1}disks\0\u{1}drives\0\u{1}omissions\0\u{1}configuration\0\u{1}devices\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _mebibytes: Int64 = 0
+    var _virtualCpus: Int64 = 0
+    var _interfaces: Int64 = 0
+    var _size: String = String()
+    var _summary: String = String()
+    var _uuid: WireUuid? = nil
+    var _firmware: String = String()
+    var _system: String = String()
+    var _domainType: String = String()
+    var _networks: [WirePackagedInterface] = []
+    var _disks: [String] = []
+    var _drives: [String] = []
+    var _omissions: [WireImportOmission] = []
+    var _configuration: String = String()
+    var _devices: [String] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _mebibytes = source._mebibytes
+      _virtualCpus = source._virtualCpus
+      _interfaces = source._interfaces
+      _size = source._size
+      _summary = source._summary
+      _uuid = source._uuid
+      _firmware = source._firmware
+      _system = source._system
+      _domainType = source._domainType
+      _networks = source._networks
+      _disks = source._disks
+      _drives = source._drives
+      _omissions = source._omissions
+      _configuration = source._configuration
+      _devices = source._devices
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.virtualCpus) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.interfaces) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.size) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.summary) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._uuid) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.firmware) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.system) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.domainType) }()
-      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.disks) }()
-      case 13: try { try decoder.decodeRepeatedStringField(value: &self.drives) }()
-      case 14: try { try decoder.decodeRepeatedMessageField(value: &self.omissions) }()
-      case 15: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._mebibytes) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._virtualCpus) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._interfaces) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._size) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._summary) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._uuid) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._firmware) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._system) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._domainType) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._disks) }()
+        case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._drives) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._omissions) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._configuration) }()
+        case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._devices) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if self.mebibytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 2)
-    }
-    if self.virtualCpus != 0 {
-      try visitor.visitSingularInt64Field(value: self.virtualCpus, fieldNumber: 3)
-    }
-    if self.interfaces != 0 {
-      try visitor.visitSingularInt64Field(value: self.interfaces, fieldNumber: 4)
-    }
-    if !self.size.isEmpty {
-      try visitor.visitSingularStringField(value: self.size, fieldNumber: 5)
-    }
-    if !self.summary.isEmpty {
-      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 6)
-    }
-    try { if let v = self._uuid {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if !self.firmware.isEmpty {
-      try visitor.visitSingularStringField(value: self.firmware, fieldNumber: 8)
-    }
-    if !self.system.isEmpty {
-      try visitor.visitSingularStringField(value: self.system, fieldNumber: 9)
-    }
-    if !self.domainType.isEmpty {
-      try visitor.visitSingularStringField(value: self.domainType, fieldNumber: 10)
-    }
-    if !self.networks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 11)
-    }
-    if !self.disks.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.disks, fieldNumber: 12)
-    }
-    if !self.drives.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.drives, fieldNumber: 13)
-    }
-    if !self.omissions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.omissions, fieldNumber: 14)
-    }
-    if !self.configuration.isEmpty {
-      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 15)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if _storage._mebibytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._mebibytes, fieldNumber: 2)
+      }
+      if _storage._virtualCpus != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._virtualCpus, fieldNumber: 3)
+      }
+      if _storage._interfaces != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._interfaces, fieldNumber: 4)
+      }
+      if !_storage._size.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._size, fieldNumber: 5)
+      }
+      if !_storage._summary.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._summary, fieldNumber: 6)
+      }
+      try { if let v = _storage._uuid {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._firmware.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._firmware, fieldNumber: 8)
+      }
+      if !_storage._system.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._system, fieldNumber: 9)
+      }
+      if !_storage._domainType.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._domainType, fieldNumber: 10)
+      }
+      if !_storage._networks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 11)
+      }
+      if !_storage._disks.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._disks, fieldNumber: 12)
+      }
+      if !_storage._drives.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._drives, fieldNumber: 13)
+      }
+      if !_storage._omissions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._omissions, fieldNumber: 14)
+      }
+      if !_storage._configuration.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._configuration, fieldNumber: 15)
+      }
+      if !_storage._devices.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._devices, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePackagedMachine, rhs: WirePackagedMachine) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.mebibytes != rhs.mebibytes {return false}
-    if lhs.virtualCpus != rhs.virtualCpus {return false}
-    if lhs.interfaces != rhs.interfaces {return false}
-    if lhs.size != rhs.size {return false}
-    if lhs.summary != rhs.summary {return false}
-    if lhs._uuid != rhs._uuid {return false}
-    if lhs.firmware != rhs.firmware {return false}
-    if lhs.system != rhs.system {return false}
-    if lhs.domainType != rhs.domainType {return false}
-    if lhs.networks != rhs.networks {return false}
-    if lhs.disks != rhs.disks {return false}
-    if lhs.drives != rhs.drives {return false}
-    if lhs.omissions != rhs.omissions {return false}
-    if lhs.configuration != rhs.configuration {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._mebibytes != rhs_storage._mebibytes {return false}
+        if _storage._virtualCpus != rhs_storage._virtualCpus {return false}
+        if _storage._interfaces != rhs_storage._interfaces {return false}
+        if _storage._size != rhs_storage._size {return false}
+        if _storage._summary != rhs_storage._summary {return false}
+        if _storage._uuid != rhs_storage._uuid {return false}
+        if _storage._firmware != rhs_storage._firmware {return false}
+        if _storage._system != rhs_storage._system {return false}
+        if _storage._domainType != rhs_storage._domainType {return false}
+        if _storage._networks != rhs_storage._networks {return false}
+        if _storage._disks != rhs_storage._disks {return false}
+        if _storage._drives != rhs_storage._drives {return false}
+        if _storage._omissions != rhs_storage._omissions {return false}
+        if _storage._configuration != rhs_storage._configuration {return false}
+        if _storage._devices != rhs_storage._devices {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -27480,13 +27745,14 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NextStart"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configuration\0\u{1}requirements\0\u{1}epoch\0\u{1}devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configuration\0\u{1}requirements\0\u{1}epoch\0\u{1}devices\0\u{1}administrators\0")
 
   fileprivate class _StorageClass {
     var _configuration: String = String()
     var _requirements: WireRequirements? = nil
     var _epoch: UInt64 = 0
     var _devices: WireSavedDevices? = nil
+    var _administrators: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -27501,6 +27767,7 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _requirements = source._requirements
       _epoch = source._epoch
       _devices = source._devices
+      _administrators = source._administrators
     }
   }
 
@@ -27523,6 +27790,7 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._requirements) }()
         case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._devices) }()
+        case 5: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._administrators) }()
         default: break
         }
       }
@@ -27547,6 +27815,9 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
       try { if let v = _storage._devices {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
       } }()
+      if !_storage._administrators.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._administrators, fieldNumber: 5)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -27560,6 +27831,7 @@ nonisolated extension WireNextStart: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._requirements != rhs_storage._requirements {return false}
         if _storage._epoch != rhs_storage._epoch {return false}
         if _storage._devices != rhs_storage._devices {return false}
+        if _storage._administrators != rhs_storage._administrators {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -31038,7 +31310,7 @@ nonisolated extension WireNetworkKind: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireNetworkChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NetworkChange"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0\u{3}search_domains\0\u{1}excluded\0\u{2}\u{6}dhcp\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -31053,6 +31325,9 @@ nonisolated extension WireNetworkChange: SwiftProtobuf.Message, SwiftProtobuf._M
       case 5: try { try decoder.decodeSingularMessageField(value: &self._gateways) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._nameServers) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._firewall) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._searchDomains) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._excluded) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self._dhcp) }()
       default: break
       }
     }
@@ -31084,6 +31359,15 @@ nonisolated extension WireNetworkChange: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._firewall {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._searchDomains {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._excluded {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try { if let v = self._dhcp {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 15)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -31091,10 +31375,13 @@ nonisolated extension WireNetworkChange: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._mtu != rhs._mtu {return false}
     if lhs._groups != rhs._groups {return false}
     if lhs._isForEveryone != rhs._isForEveryone {return false}
+    if lhs._dhcp != rhs._dhcp {return false}
     if lhs._ranges != rhs._ranges {return false}
+    if lhs._excluded != rhs._excluded {return false}
     if lhs._gateways != rhs._gateways {return false}
     if lhs._nameServers != rhs._nameServers {return false}
     if lhs._firewall != rhs._firewall {return false}
+    if lhs._searchDomains != rhs._searchDomains {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31144,98 +31431,138 @@ nonisolated extension WireNetworkCommand: SwiftProtobuf.Message, SwiftProtobuf._
   static let protoMessageName: String = _protobuf_package + ".NetworkCommand"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}change\0\u{1}create\0\u{1}set\0\u{1}delete\0\u{1}report\0")
 
+  fileprivate class _StorageClass {
+    var _network: String = String()
+    var _change: WireNetworkChange? = nil
+    var _kind: WireNetworkCommand.OneOf_Kind?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _network = source._network
+      _change = source._change
+      _kind = source._kind
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      case 3: try {
-        var v: WireNetworkKind?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .create(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._network) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        case 3: try {
+          var v: WireNetworkKind?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .create(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .create(v)
+          }
+        }()
+        case 4: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .set(v)
+          }
+        }()
+        case 5: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .delete(v)
+          }
+        }()
+        case 6: try {
+          var v: WireNetworkReport?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .report(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .report(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .create(v)
-        }
-      }()
-      case 4: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .set(v)
-        }
-      }()
-      case 5: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .delete(v)
-        }
-      }()
-      case 6: try {
-        var v: WireNetworkReport?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .report(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .report(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.network.isEmpty {
-      try visitor.visitSingularStringField(value: self.network, fieldNumber: 1)
-    }
-    try { if let v = self._change {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    switch self.kind {
-    case .create?: try {
-      guard case .create(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .set?: try {
-      guard case .set(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
-    }()
-    case .delete?: try {
-      guard case .delete(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-    }()
-    case .report?: try {
-      guard case .report(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._network.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._network, fieldNumber: 1)
+      }
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      switch _storage._kind {
+      case .create?: try {
+        guard case .create(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .set?: try {
+        guard case .set(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+      }()
+      case .delete?: try {
+        guard case .delete(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+      }()
+      case .report?: try {
+        guard case .report(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireNetworkCommand, rhs: WireNetworkCommand) -> Bool {
-    if lhs.network != rhs.network {return false}
-    if lhs._change != rhs._change {return false}
-    if lhs.kind != rhs.kind {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._network != rhs_storage._network {return false}
+        if _storage._change != rhs_storage._change {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31243,7 +31570,7 @@ nonisolated extension WireNetworkCommand: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CloudInit"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_name\0\u{1}user\0\u{1}keys\0\u{3}name_servers\0\u{3}user_data\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_name\0\u{1}user\0\u{1}keys\0\u{3}name_servers\0\u{3}user_data\0\u{3}search_domains\0\u{3}network_config\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -31256,6 +31583,8 @@ nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeSingularMessageField(value: &self._keys) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._nameServers) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self._userData) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._searchDomains) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self._networkConfig) }()
       default: break
       }
     }
@@ -31281,6 +31610,12 @@ nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._userData {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._searchDomains {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._networkConfig {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -31290,6 +31625,8 @@ nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs._keys != rhs._keys {return false}
     if lhs._nameServers != rhs._nameServers {return false}
     if lhs._userData != rhs._userData {return false}
+    if lhs._searchDomains != rhs._searchDomains {return false}
+    if lhs._networkConfig != rhs._networkConfig {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31297,7 +31634,7 @@ nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".InterfaceChange"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}sets_addresses\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}sets_addresses\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}sets_own_address\0\u{3}is_unplugged\0\u{1}vlans\0\u{3}removes_gateways\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -31310,6 +31647,10 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.addresses) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._sharedAddresses) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._isTrusted) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._setsOwnAddress) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self._isUnplugged) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._vlans) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.removesGateways) }()
       default: break
       }
     }
@@ -31335,6 +31676,18 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._isTrusted {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._setsOwnAddress {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._isUnplugged {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._vlans {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    if self.removesGateways != false {
+      try visitor.visitSingularBoolField(value: self.removesGateways, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -31344,6 +31697,10 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.addresses != rhs.addresses {return false}
     if lhs._sharedAddresses != rhs._sharedAddresses {return false}
     if lhs._isTrusted != rhs._isTrusted {return false}
+    if lhs._setsOwnAddress != rhs._setsOwnAddress {return false}
+    if lhs._isUnplugged != rhs._isUnplugged {return false}
+    if lhs._vlans != rhs._vlans {return false}
+    if lhs.removesGateways != rhs.removesGateways {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31447,7 +31804,7 @@ nonisolated extension WireGuestRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireNetwork: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Network"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}mtu\0\u{1}groups\0\u{3}is_for_everyone\0\u{1}ranges\0\u{1}gateways\0\u{3}name_servers\0\u{1}firewall\0\u{3}changed_at\0\u{3}search_domains\0\u{1}excluded\0\u{2}\u{2}dhcp\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -31466,6 +31823,9 @@ nonisolated extension WireNetwork: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 9: try { try decoder.decodeRepeatedStringField(value: &self.nameServers) }()
       case 10: try { try decoder.decodeRepeatedStringField(value: &self.firewall) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.searchDomains) }()
+      case 13: try { try decoder.decodeRepeatedStringField(value: &self.excluded) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.dhcp) }()
       default: break
       }
     }
@@ -31509,6 +31869,15 @@ nonisolated extension WireNetwork: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.changedAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 11)
     }
+    if !self.searchDomains.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.searchDomains, fieldNumber: 12)
+    }
+    if !self.excluded.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.excluded, fieldNumber: 13)
+    }
+    if self.dhcp != false {
+      try visitor.visitSingularBoolField(value: self.dhcp, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -31519,11 +31888,14 @@ nonisolated extension WireNetwork: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._mtu != rhs._mtu {return false}
     if lhs.groups != rhs.groups {return false}
     if lhs.isForEveryone != rhs.isForEveryone {return false}
+    if lhs.dhcp != rhs.dhcp {return false}
     if lhs.ranges != rhs.ranges {return false}
+    if lhs.excluded != rhs.excluded {return false}
     if lhs.gateways != rhs.gateways {return false}
     if lhs.nameServers != rhs.nameServers {return false}
     if lhs.firewall != rhs.firewall {return false}
     if lhs.changedAt != rhs.changedAt {return false}
+    if lhs.searchDomains != rhs.searchDomains {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

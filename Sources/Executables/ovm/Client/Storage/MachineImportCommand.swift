@@ -97,13 +97,7 @@ struct MachineImportCommand: AsyncParsableCommand {
         let begun = try await client.importMachine(wanted)
         Console.warn(begun.notes + begun.commands.map { "To enter the address of the guest, run `\($0)`." })
         if let task = begun.task {
-            try await client.finishImport(task) {
-                // The pool has deleted the machine. The next attempt needs the room of its disks.
-                let deletion = try await client.tasks().elements.first {
-                    $0.id > task && $0.kind == PoolTaskKind.deleteDisks.rawValue && $0.target == begun.name
-                }
-                if let deletion { _ = try await client.finish(deletion.id) }
-            }
+            try await client.finishImport(task, of: begun.name)
         }
         return begun
     }
