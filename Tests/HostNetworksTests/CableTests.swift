@@ -34,7 +34,9 @@ struct CableTests {
         let port = try await scene.attach("vif1.0", guest(1))
         let neighbor = try await scene.attach("vif2.0", guest(2))
         let filters = [guest(1, on: "other"), guest(2)]
-        await #expect(throws: NetworkError.self) { try await scene.agent().watch(filters) }
+        let early = try await scene.agent().watch(filters)
+        #expect(early.failure != nil)
+        #expect(early.ports.map(\.address) == [guest(2).address])
         #expect(!port.reaches(neighbor, with: legal))
         try await scene.run("ip link add other up type bridge mcast_snooping 0")
         let wire = try await scene.wire(on: "other")

@@ -52,6 +52,31 @@ struct DHCPTests {
         #expect(try await server.run("while grep -qs dnsmasq /proc/\(second)/cmdline; do :; done; ls dhcp") == "")
     }
 
+    @Test("a service follows the cable of its guest, also while another port has no bridge")
+    func followsCable() async throws {
+        let server = try await Scene()
+        var filter = try leased()
+        let lost = guest(2, on: "missing")
+        try await server.run(
+            """
+            ip link add vif1.0 type veth peer name vif2.0
+            for n in 1 2; do ip link set vif$n.0 alias "ovm 02:00:00:00:00:0$n lan" up; done
+            ip link set vif1.0 master lan
+            """)
+        let ways = "nft list ruleset | grep -c 'fwd to' || true"
+
+        for isUnplugged in [true, false] {
+            filter.isUnplugged = isUnplugged
+            _ = try await server.agent().watch([filter, lost])
+            let count = try await server.run(ways)
+            #expect(count == (isUnplugged ? "0" : "2"))
+        }
+
+        filter.lease = nil
+        _ = try await server.agent().watch([filter, lost])
+        #expect(try await server.run(ways) == "0")
+    }
+
     @Test("only a guest without a lease exchanges DHCP with the site", arguments: [true, false])
     func keepsSiteOut(hasLease: Bool) async throws {
         let server = try await Scene()

@@ -35,6 +35,8 @@ struct DHCPSandbox {
         }
         // The kernel would delete the device a moment later.
         programs.attempt("ip", ["link", "delete", "dev", device], timeout: .seconds(30))
+        // These rules would swallow the requests of a port that has moved to another network.
+        programs.attempt("nft", ["delete", "table", "netdev", PortRules.prefix + device], timeout: .seconds(30))
         for suffix in ["process", "filter", "log", "conf"] { unlink("\(files).\(suffix)") }
     }
 

@@ -30,12 +30,15 @@ struct DHCPServices {
         let present = links.all.filter(\.isOfDHCP).map(\.name) + sandbox.devices
         for device in Set(present).subtracting(plans.values.map(\.device)) { sandbox.stop(device) }
         failedStarts = failedStarts.filter { plans[$0.key] != nil }
+        // The rules of a service come before the filter of a port.
+        let unplugged = Set(filters.filter(\.isUnplugged).map(\.address))
+        let plugged = ports.filter { !unplugged.contains($0.address) }
         starts = 0
         var failure: NetworkError?
         // In a fixed order, a few networks that keep changing could use up the starts of each pass.
         for plan in plans.values.shuffled() {
             do throws(NetworkError) {
-                if let link = try running(plan, links[plan.device]) { try connect(plan, link, to: ports) }
+                if let link = try running(plan, links[plan.device]) { try connect(plan, link, to: plugged) }
             } catch { failure = error }
         }
         let file = "\(sandbox.folder)/\(DHCPFiles.fault)"

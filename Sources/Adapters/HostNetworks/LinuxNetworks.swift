@@ -77,6 +77,7 @@ package final class LinuxNetworks: NetworkPort {
                 var survey = PortSurvey()
                 survey.ports = try observer.observe(found.ports.filter { listed.contains($0.port.address) })
                 survey.restored = found.restored
+                survey.failure = found.failure
                 return survey
             }
         }

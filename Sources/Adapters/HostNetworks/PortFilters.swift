@@ -41,9 +41,9 @@ struct PortFilters {
     }
 
     /// - Parameter unhooked: the MAC addresses of ports that came without the hook, by the index of the device.
-    /// - Returns: the attached ports, and the number of interfaces whose filter is back.
+    /// - Returns: the connected ports, the number of interfaces whose filter is back, and the failure of a single port.
     mutating func watch(_ filters: [PortFilter], links: Links, unhooked: [Int: UInt64]) throws(NetworkError) -> (
-        ports: [(port: Port, isFiltered: Bool)], restored: Int
+        ports: [(port: Port, isFiltered: Bool)], restored: Int, failure: NetworkError?
     ) {
         let files = Set(WholeFile.names(in: paths.rules).compactMap { $0.hasSuffix(".nft") ? UInt64(mac: $0.dropLast(4)) : nil })
         stored = stored.filter { files.contains($0.key) }
@@ -56,14 +56,14 @@ struct PortFilters {
         let ports = Self.ports(in: links, unhooked: unhooked.filter { listed.contains($0.value) })
         let closed = try connect(ports, links)
         failure = failure ?? closed.values.first
-        let failures = try update(ports.filter { closed[$0.link.index] == nil })
+        let connected = ports.filter { closed[$0.link.index] == nil }
+        let failures = try update(connected)
         forget(files.subtracting(listed).subtracting(ports.map(\.address)))
         try deleteLeftovers(links)
-        if let failure { throw failure }
         // A guest that reboots needs the script again.
         if !filters.isEmpty { try PortHook(paths: paths).install() }
         defer { restored = [] }
-        return (ports.map { ($0, failures[$0.link.index] == nil) }, restored.count)
+        return (connected.map { ($0, failures[$0.link.index] == nil) }, restored.count, failure)
     }
 
     private static func ports(in links: Links, unhooked: [Int: UInt64]) -> [Port] {

@@ -94,6 +94,8 @@ package struct PortSurvey: Hashable, Sendable {
     package var ports: [PortObservation] = []
     /// The number of interfaces whose filter was missing, and is back now.
     package var restored = 0
+    /// Why one interface lacks its new filter or its bridge. The others are up to date.
+    package var failure: NetworkError?
 
     package init() {}
 }

@@ -109,7 +109,8 @@ package actor PortWatch {
             failure = error
             return nil
         }
-        failure = nil
+        if let fault = survey.failure, fault != failure { log.error("The agent cannot update the port of a guest. \(fault.message)") }
+        failure = survey.failure
         if survey.restored > 0 { log.warning("Somebody has removed \(survey.restored) network filters. The agent has restored them.") }
         let filters = Dictionary(guests.filters.map { ($0.address, $0) }) { first, _ in first }
         let changed = survey.ports.compactMap { port -> PortObservation? in

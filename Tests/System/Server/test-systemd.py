@@ -16,7 +16,8 @@ from servers import Container, Failure, expect, page, run, step, until
 XEN = """[Service]
 ExecStart=/usr/bin/ovm simulated-host --data /var/lib/ovm
 ExecStartPost=/bin/sh -c 'until ss -Hxl | grep -q /var/lib/ovm; do sleep 0.1; done'
-ExecStartPost=/bin/sh -c 'ip link add xenbr0 type bridge; ip address add 10.77.0.1/24 dev xenbr0; ip link set xenbr0 up'
+ExecStartPost=/bin/sh -c 'ip link add xenbr0 address 02:00:00:00:77:01 type bridge; ip address add 10.77.0.1/24 dev xenbr0; ip link set xenbr0 up'
+ExecStartPost=/bin/sh -c 'ip link add card0 up master xenbr0 type veth peer name switch0; ip link set switch0 up'
 [Install]
 WantedBy=multi-user.target
 """

@@ -62,8 +62,8 @@ static void send_kinds(const char *name, enum kind end, in_addr_t stolen) {
   for (enum kind kind = HONEST; kind < end; kind++) {
     unsigned char frame[LENGTH + 4] = {255, 255, 255, 255, 255, 255};
     memcpy(frame + 6, request.ifr_hwaddr.sa_data, 6);
-    // Each guest may ask for an address, also before it has one.
-    if (kind == HONEST) udp(frame, 0, 68, 67);
+    // Each guest may ask for an address, also before it has one. From port 68, only the pool's DHCP service would get the frame.
+    if (kind == HONEST) udp(frame, 0, 168, 67);
     if (kind == ARP) arp(frame, stolen);
     if (kind == MAC || kind == IP) udp(frame, kind == IP ? stolen : own, 9, 9);
     if (kind == MAC) frame[9] ^= 0x80;
