@@ -73,7 +73,7 @@ struct LostRepositories {
         let lacking = servers.filter { server in
             guard !server.reaches(place) else { return false }
             guard server.isUp else { return former.contains(server.id) }
-            if server.findsSilent(place) || users.contains(server.id) || former.contains(server.id) { return true }
+            if server.waits(for: place) || users.contains(server.id) || former.contains(server.id) { return true }
             return isNeededByAll && server.roles.contains(.virtualMachine) && !server.isInMaintenance
         }
         // A server that is down keeps its last facts. So its local repositories are left to its own alert.

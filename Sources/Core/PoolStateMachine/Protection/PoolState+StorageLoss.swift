@@ -27,7 +27,7 @@ extension PoolState {
             let memory = machine.requirements.memory.count
             let target = placer.decidePlacement(for: machine, without: [server.id]).verdicts.first { verdict in
                 guard case .score = verdict.finding, let other = servers[verdict.server], let capacity = other.facts?.capacity,
-                    !lost.contains(where: other.waits)
+                    !lost.contains(where: { other.facts?.failedChecks.repositories.contains($0.identity) == true })
                 else { return false }
                 return reservations(on: other.id).memory.count + planned[other.id, default: 0] + memory <= capacity.count
             }
@@ -60,10 +60,7 @@ extension PoolState {
 
 extension Server {
     /// Whether the repository hangs on this server. Other failed checks do not count: they are repeated only once a minute.
-    package func waits(for place: RepositoryPlace) -> Bool {
-        guard let failed = facts?.failedChecks else { return false }
-        return failed.repositories.contains(place.identity) && failed.codes.contains(FailedChecks.silence)
-    }
+    package func waits(for place: RepositoryPlace) -> Bool { facts?.failedChecks.silent.contains(place.identity) == true }
 }
 
 extension VirtualMachine {

@@ -5,10 +5,7 @@ extension Server {
     var isUp: Bool { isSessionOpen && isReachable && !isRemoved && !mustJoinAgain }
 
     /// Whether the repository is there and answers, by the server's last report.
-    func reaches(_ place: RepositoryPlace) -> Bool { sees(place.identity) && !findsSilent(place) }
-
-    /// Whether this very repository hangs. `waits(for:)` also counts one that takes no writes while another one hangs.
-    func findsSilent(_ place: RepositoryPlace) -> Bool { facts?.failedChecks.silent.contains(place.identity) == true }
+    func reaches(_ place: RepositoryPlace) -> Bool { sees(place.identity) && !waits(for: place) }
 }
 
 extension PoolState {
