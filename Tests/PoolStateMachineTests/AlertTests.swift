@@ -470,6 +470,20 @@ struct AlertTests {
         #expect(pool.open.isEmpty)
     }
 
+    @Test("an alert with a cut list of servers does not blame a dead server that it never named")
+    func blamesNoStranger() throws {
+        var pool = try WatchedPool()
+        let cause = AlertCause("lease/master", .warning, .alertLeaseWithoutStorage(count: 2, servers: ["alpha"], rest: 1))
+        pool.report(.renewal(.both), of: PoolScene.one)
+        pool.scene.apply(.alerts(.report(present: [cause], gone: [])), by: .server(PoolScene.one))
+        try #require(pool.open.count == 1)
+
+        pool.report(.fenced(.leaseEnded), of: PoolScene.two)
+        pool.pass(100, step: 20)
+
+        #expect(pool.codes == [Message.alertServerFenced.code])
+    }
+
     @Test("a fence for a lost repository is in that alert, until the server stays away", arguments: [false, true])
     func hasOneAlertForStorageFence(isBack: Bool) throws {
         var pool = try WatchedPool()

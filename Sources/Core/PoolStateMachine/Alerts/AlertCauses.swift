@@ -99,7 +99,7 @@ package struct AlertCauses {
             }
             let refused = servers.filter { server in
                 // The last report of a server that is down keeps it in the alert, but opens none.
-                guard server.isUp || known?.mayName(server) == true else { return false }
+                guard server.isUp || known?.mentions(server) == true else { return false }
                 return server.facts?.failedChecks.repositories.contains(repository.place.identity) == true
             }
             if !refused.isEmpty {

@@ -34,15 +34,10 @@ struct AlertRoots {
 }
 
 extension AlertCause {
-    /// Whether this list of the message has the server. A list that was cut may have any server.
-    func mayName(_ server: Server, in argument: String = "servers") -> Bool {
-        var owner = message
+    /// Whether this list of the message has the server. The rest of a cut list does not count: a guess would blame a sound server.
+    func mentions(_ server: Server, in argument: String = "servers") -> Bool {
         var list = message[argument]
-        if case .message(let names)? = list {
-            owner = names
-            list = names["names"]
-        }
-        if case .number(let rest)? = owner["rest"], rest > 0 { return true }
+        if case .message(let names)? = list { list = names["names"] }
         guard case .list(let values)? = list else { return false }
         return values.contains(.text(server.name.text))
     }

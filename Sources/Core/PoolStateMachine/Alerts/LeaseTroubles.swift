@@ -37,7 +37,7 @@ struct LeaseTroubles {
     /// The servers of an open alert whose lease is unknown now. They stay in the alert, because nobody has seen their repair.
     private func unknown(in subject: String, or isUnreported: (Server) -> Bool = { _ in false }) -> [Server] {
         guard state.leaseTerms != nil, let known = state.alerts.listed(subject) else { return [] }
-        return state.activeServers.filter { known.mayName($0) && (!$0.isUp || $0.maintenance.isGoingDown || isUnreported($0)) }
+        return state.activeServers.filter { known.mentions($0) && (!$0.isUp || $0.maintenance.isGoingDown || isUnreported($0)) }
     }
 
     private func renewing(by way: LeaseRenewal) -> AlertFinding? {

@@ -67,7 +67,7 @@ struct LostRepositories {
         let place = repository.place
         let known = alerts.first { $0.isOpen && $0.cause.subject == subject }?.cause
         // Only the open alert remembers a server whose machines have left it.
-        let former = Set(servers.filter { known?.mayName($0) == true && !$0.isInMaintenance }.map(\.id))
+        let former = Set(servers.filter { known?.mentions($0) == true && !$0.isInMaintenance }.map(\.id))
         let hasSlots = state.leaseTerms?.slots == .repository(place)
         let isNeededByAll = hasSlots && state.protection.isAvailable
         let lacking = servers.filter { server in
@@ -83,7 +83,7 @@ struct LostRepositories {
         machines.formUnion(waiting.union(known?.machines ?? []))
         if hasSlots || !users.isEmpty || !machines.isEmpty { isNeeded = true }
         if hasSlots { serversWithoutSlots.formUnion(former.union(lacking.map(\.id)).filter { state.servers[$0]?.isUp == true }) }
-        let announced = Set(servers.filter { known?.mayName($0, in: "fenced") == true }.map(\.id))
+        let announced = Set(servers.filter { known?.mentions($0, in: "fenced") == true }.map(\.id))
         fencedServers.formUnion(announced)
         guard isLost else { return }
         if !lacking.isEmpty, !servers.contains(where: \.isUp) {
