@@ -135,7 +135,8 @@ struct CatalogueTests {
 
         #expect(wording.detail == "[a] is lost." && wording.remedy?.text == "Check it, then stop it." && wording.whole == text)
         for cut in ["Lost. Check it (`ovm sto", "Check it (`ovm vm ls`)."] { #expect(Message.foreign(cut).words == cut) }
-        for source in try Self.sources(in: "Sources/Adapters/VolumeStorage") + Self.sources(in: "Sources/Adapters/XenAdapter") {
+        let adapters = ["DiskImages", "HostNetworks", "VolumeStorage", "XenAdapter"]
+        for source in try adapters.flatMap({ try Self.sources(in: "Sources/Adapters/\($0)") }) {
             let bare = source.text.split(separator: "\n").filter { $0.contains(" `ovm ") && !$0.contains("//") }
             #expect(bare.isEmpty, "\(source.path)")
         }

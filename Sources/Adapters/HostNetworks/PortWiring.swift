@@ -58,7 +58,8 @@ struct PortWiring {
 
     private func existing(_ name: String) throws(NetworkError) -> Link {
         guard let bridge = links[name] else {
-            throw NetworkError("The port \(port.name) is closed, because the server has no bridge \(name). Look at `ovm network ls`.")
+            throw NetworkError(
+                "The port \(port.name) is closed, because the server has no bridge \(name). Check the networks (`ovm network ls`).")
         }
         return bridge
     }

@@ -48,7 +48,7 @@ extension DeviceChange {
             throw DeviceEditRefusal(
                 kind: .malformed,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                remedy: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`.")
+                remedy: "\(error.remedy) To do that, edit the vm.cfg (`ovm vm edit`).")
         }
     }
 }
@@ -61,6 +61,6 @@ extension APIRefusal {
             case .taken: .conflict
             case .absent: .notFound
             }
-        self.init(kind, cause: refusal.cause, remedy: refusal.remedy)
+        self.init(kind, cause: refusal.cause, remedy: refusal.remedy.isEmpty ? nil : RemedyDocument(foreign: refusal.remedy))
     }
 }

@@ -40,7 +40,7 @@ enum DescriptorFormat: CaseIterable {
             let file = folder.descriptor
             guard
                 let image = try VMDKDescriptor.isDescriptor(file) ? VMDKDescriptor.image(of: file, in: folder) : PackageImage(.image, file)
-            else { throw file.refusal("only points to a LUN (raw device mapping)", "Attach that LUN with `ovm vm disk attach`.") }
+            else { throw file.refusal("only points to a LUN (raw device mapping)", "Attach that LUN (`ovm vm disk attach`).") }
             var package = DescribedPackage(of: file)
             try package.add(image)
             return package

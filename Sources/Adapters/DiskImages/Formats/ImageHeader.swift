@@ -45,7 +45,7 @@ struct ImageHeader: Hashable, Sendable {
         if isRaw { return .raw }
         if try image.has(Array("CD001".utf8), at: 0x8001) {
             throw image.refusal(
-                "is an ISO file", "Upload it with `ovm iso upload`, or make a disk with `ovm disk import FILE --format raw`.")
+                "is an ISO file", "Upload it as such (`ovm iso upload`), or as a raw disk (`ovm disk import FILE --format raw`).")
         }
         guard image.length > 0, image.length % sectorBytes == 0 else {
             throw image.refusal(

@@ -32,7 +32,7 @@ final class SoundPackages: Sendable {
         guard try FileDigest.compute(file, stop) == digest else {
             let name = package.label.name.text
             throw .other(
-                "The file \"\(name)\" was damaged after its upload. Delete it with `ovm disk delete \(name)`, then upload it again.")
+                "The file \"\(name)\" was damaged after its upload. Delete it (`ovm disk delete \(name)`), then upload it again.")
         }
         add(stamp)
     }

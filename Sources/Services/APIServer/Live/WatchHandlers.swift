@@ -45,7 +45,7 @@ struct WatchHandlers: Handlers {
             .gone, cause: "This server cannot list all changes since index \(index).",
             remedy:
                 """
-                Read the current state again, for example with GET /v1/vms. Then start a new watch with `since` set to the index in that \
+                Read the current state again, for example the machines. Then start a new watch with `since` set to the index in that \
                 response. If you read the state with several requests, use the lowest index in their responses.
                 """
         )

@@ -78,7 +78,7 @@ struct ServerHandlers: Handlers {
         guard session > 0 else {
             throw APIRefusal(
                 .badRequest, cause: "The field `session` in the request cannot be 0.",
-                remedy: "Send `GET /v1/servers/NAME`, and copy `session.number` from the answer.")
+                remedy: "Use the server's `session.number`. A server that never had a session runs no machines.")
         }
         let written = try await writes.write(.server(try References.server(request), ending(SessionNumber(session))), for: request)
         let read = try await reads.look(.stale, seenBy: written.visibility, about: request.subject, Self.outlook(of: request))
