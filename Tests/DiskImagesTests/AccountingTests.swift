@@ -49,6 +49,15 @@ struct AccountingTests {
         #expect(found.virtualCPUs == 4 && found.disks == ["volume"] && stops(found) == ["pci_0000_03_00_0"])
     }
 
+    @Test("a disk of oVirt that has a snapshot is refused", arguments: ["image", "group/image"])
+    func refusesParent(reference: String) {
+        let disk = #"<Disk ovf:diskId="later" ovf:parentRef="\#(reference)"/>"#
+
+        let error = #expect(throws: VolumeError.self) { _ = try machine("ovirt.ovf", adding: disk, before: "</DiskSection>") }
+
+        #expect(error?.message.contains("later as a snapshot") == true)
+    }
+
     @Test("an unknown key of a .vmx file is named, and no number of them hides a device")
     func readsWorkstation() throws {
         let found = try machine("workstation.vmx")

@@ -168,6 +168,20 @@ struct ForeignPackageTests {
         #expect(throws: VolumeError.self) { _ = try LooseFiles(at: workshop.path("a.vmdk")) }
     }
 
+    @Test("the usual files beside a machine stop nothing, but a further disk and a lock do")
+    func judgesCompanions() async throws {
+        _ = try makeESXiFolder()
+        try shell("touch vmware.LOG nvram erp.nvram erp.vmsd erp.vmxf erp-ctk.vmdk README erp.vmx.lck more.vhd; tar -cf all *")
+        try shell("tar -cf two erp.vmdk erp-flat.vmdk more.vhd")
+
+        let omissions = try await tool.inspect(workshop.path("all"), name: "all").machines.flatMap(\.omissions)
+        let files: [String] = omissions.filter { $0.kind == .file }.map(\.subject)
+
+        #expect(files == ["erp.vmx.lck", "more.vhd"] && omissions.contains(ImportOmission(.running)))
+        #expect(try LooseFiles(at: workshop.folder)?.unused == ["more.vhd"])
+        #expect(await refused("two").contains("more.vhd is no part"))
+    }
+
     // MARK: XenServer
 
     private static func record(_ kind: String, _ reference: String, _ fields: [String: String]) -> String {
@@ -223,6 +237,22 @@ struct ForeignPackageTests {
         #expect(machine.name == "mail" && machine.memory.count == 1_024 && machine.virtualCPUs == 2 && machine.uuid != nil)
         #expect(machine.interfaces == [.init(network: "LAN", address: 0x6A1B_0000_0001)] && machine.omissions.contains(.init(.tpm, "tpm")))
         #expect(machine.devices == ["xvde"])
+    }
+
+    @Test(
+        "an XVA file names the settings for the boot that are lost",
+        arguments: [
+            ("s/firmware/order/; s/uefi/dnc/", "boot from the network"),
+            ("s/HVM_boot_params/bios_strings/; s/firmware/system-serial-number/", "bios_strings"),
+            ("s/HVM_boot_policy/PV_bootloader_args/; s/BIOS order/-q/", "PV_bootloader_args -q"),
+        ])
+    func namesXVASettings(edit: String, setting: String) async throws {
+        _ = try makeXVA()
+        try shell("sed -i '\(edit)' ova.xml; tar -cf mail.xva ova.xml Ref:4/*")
+
+        let omissions = try await tool.inspect(workshop.path("mail.xva"), name: "mail").machines.flatMap(\.omissions)
+
+        #expect(omissions.contains(ImportOmission(.setting, setting)))
     }
 
     @Test(

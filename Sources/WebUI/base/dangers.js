@@ -85,7 +85,7 @@ export const ACTIONS = table({
   },
   "remove-target": deletion("target", "The backups stay, but the pool deletes its copy of the key. Without the recovery sheet, they are lost.", "Remove"),
   "remove-repository": deletion(
-    "repository", "The pool forgets its disks and templates. The files stay, and you can add it again.", "Remove",
+    "repository", "The pool forgets its disks and templates. The files stay, and you can add and adopt it again.", "Remove",
   ),
   "replace-authority": {
     word: "Replace", noun: "the authority of", danger: DESTRUCTIVE,

@@ -122,10 +122,14 @@ struct XVADescriptor {
         let isParavirtualized = type.hasPrefix("pv") || type != "hvm" && source.word("HVM_boot_policy").isEmpty
         if isParavirtualized {
             machine.domainType = type == "pvh" ? .pvh : .pv
-            for key in ["PV_kernel", "PV_args"] where !source.word(key).isEmpty { machine.omit(.setting, "\(key) \(source.word(key))") }
+            for key in ["PV_kernel", "PV_ramdisk", "PV_args", "PV_bootloader_args"] where !source.word(key).isEmpty {
+                machine.omit(.setting, "\(key) \(source.word(key))")
+            }
         } else {
             let named = source.member("HVM_boot_params")?.word("firmware") ?? ""
             machine.useFirmware(named: named.isEmpty ? "bios" : named)
+            let order = source.member("HVM_boot_params")?.word("order") ?? ""
+            if order.prefix(while: { $0 != "c" }).contains("n") { machine.omit(.setting, "boot from the network") }
         }
         let tools = record(source.word("guest_metrics"))?.member("os_version")
         let words = [tools?.word("distro"), source.word("reference_label"), source.member("other_config")?.word("base_template_name")]
@@ -138,6 +142,8 @@ struct XVADescriptor {
             if !["", usual].contains(source.word(key)) { machine.omit(.setting, key) }
         }
         if source.member("VCPUs_params")?.child("struct")?.children.isEmpty == false { machine.omit(.setting, "VCPUs_params") }
+        // A licence can depend on this number.
+        if source.member("bios_strings")?.word("system-serial-number").isEmpty == false { machine.omit(.setting, "bios_strings") }
         if source.member("tags")?.elements.isEmpty == false { machine.omit(.setting, "tags") }
         if Int(source.member("platform")?.word("timeoffset") ?? "") ?? 0 != 0 { machine.omit(.setting, "timeoffset") }
         if machine.firmware == .uefi { machine.omit(.variables) }

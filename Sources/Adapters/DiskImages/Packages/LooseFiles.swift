@@ -46,11 +46,8 @@ package struct LooseFiles: Sendable {
         try LocalSnapshots.requireNewest(files.used.map { "\(folder)/\($0)" })
         self.folder = folder
         names = files.used
-        unused = own.filter { name in
-            !files.used.contains(name) && !name.hasSuffix("-ctk.vmdk")
-                && [".vmdk", ".iso", ".img"].contains(where: name.lowercased().hasSuffix)
-        }
-        isInUse = own.contains { $0.hasSuffix(".vswp") || $0.hasSuffix(".lck") }
+        unused = own.filter { !files.used.contains($0) && CompanionFiles.isImage($0) }
+        isInUse = own.contains(where: CompanionFiles.showsUse)
     }
 
     private static func descriptor(at path: String) throws(VolumeError) -> (folder: String, name: String, format: DescriptorFormat)? {

@@ -113,9 +113,14 @@ struct PackageReader {
         let folder = PackageFolder(around: found) { archive.file($0) }
         var package = try format.read(folder)
         try chains.requireNewest(folder.used)
-        // Logs, lists of snapshots and the like are nothing that a guest has.
-        let quiet = [".mf", ".cert", ".vmx~", ".nvram", ".log", ".vmsd", ".vmxf", ".hlog", ".scoreboard", "-ctk.vmdk"]
-        let unused = archive.files.map(\.name).filter { name in !folder.used.contains(name) && !quiet.contains(where: name.hasSuffix) }
+        let unused = archive.files.map(\.name).filter { !folder.used.contains($0) && !CompanionFiles.isHarmless($0) }
+        // Only a machine has a list of omissions.
+        if package.machines.isEmpty, let other = unused.first {
+            throw file.refusal(
+                "has no .ovf, .vmx or vm.cfg file, and \(PlainText.shown(other)) is no part of the disk \(PlainText.shown(descriptor))",
+                "Add the descriptor of the machine, or import one disk at a time.")
+        }
+        if unused.contains(where: CompanionFiles.showsUse) { package.omit([ImportOmission(.running)]) }
         package.omit(unused.map { ImportOmission(.file, $0) })
         if isChecked, let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {
             let checked = try PackageManifest(manifest).check(in: folder, allowance, while: isWanted)

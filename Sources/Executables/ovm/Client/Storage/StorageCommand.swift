@@ -216,7 +216,8 @@ struct StorageCommand: AsyncParsableCommand {
             commandName: "delete", abstract: "Remove a repository from the pool, without deleting its files.",
             discussion: """
                 You cannot remove a repository while a virtual machine uses a disk in it. After the removal, the pool no \
-                longer lists the repository's disks, ISO files and templates.
+                longer lists the repository's disks, ISO files and templates. To get them back, add the repository again, and run \
+                `ovm storage adopt NAME`.
 
                   ovm storage delete old --reason "replaced"
                 """)
@@ -228,7 +229,11 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.removeRepository(name)
-                try console.confirm(done, "Repository \"\(name)\" is no longer in the pool. Its files are unchanged.")
+                let text = """
+                    Repository "\(name)" is no longer in the pool. Its files are unchanged. Its disks, ISO files and templates have left \
+                    with it. To get them back, add it again, and run `ovm storage adopt \(name)`.
+                    """
+                try console.confirm(done, text)
             }
         }
     }
