@@ -216,7 +216,7 @@ import Testing
 
     private func settings(_ name: String) throws -> InterfaceSettings { try machine(name).requirements.interfaces[0].settings }
 
-    private mutating func move(_ name: String, to network: String) throws -> CommandOutcome {
+    private mutating func move(_ name: String, to network: String, by principal: Principal? = nil) throws -> CommandOutcome {
         let present = try machine(name)
         var needs = present.requirements
         needs.interfaces[0].bridge = network
@@ -224,7 +224,7 @@ import Testing
             basis: PoolState.digest(ofConfigurationOf: present), configuration: present.configuration, requirements: needs,
             keepsDomain: true,
             hostSettings: [])
-        return pool.scene.apply(.machine(.numbered(present.id), .change(MachineChange(configuration: edit))), by: pool.sara)
+        return pool.scene.apply(.machine(.numbered(present.id), .change(MachineChange(configuration: edit))), by: principal ?? pool.sara)
     }
 
     private mutating func openBridge(range: String? = nil) throws {
@@ -253,6 +253,37 @@ import Testing
 
         #expect(try settings("a") == before)
         #expect(pool.scene.state.inconsistency == nil)
+    }
+
+    @Test("an administrator's move does not give a user's guest the address of a name server")
+    mutating func movesWithoutNameServer() throws {
+        try openBridge()
+        var change = NetworkChange()
+        change.nameServers = [try #require(IPAddress("10.0.20.53"))]
+        pool.scene.apply(.network(.change(shop, change)))
+        var interface = Self.interface("xenbr0", "10.0.20.53/24")
+        interface.settings.setsOwnAddress = true
+        try create("a", interface)
+
+        #expect(try move("a", to: "shop", by: PoolScene.root) == .done(.none))
+
+        #expect(try addresses("a") == [])
+    }
+
+    @Test("a moved interface forgets the address of its former network")
+    mutating func forgetsSeenAddress() throws {
+        try openBridge()
+        try create("a", Self.interface())
+        let guest = try machine("a")
+        try pool.scene.start(guest.id)
+        pool.scene.observe(guest.id, .running)
+        let interface = guest.requirements.interfaces[0]
+        let port = PortObservation(address: interface.address ?? 0, isFiltered: true, seen: interface.settings.allAddresses)
+        pool.scene.apply(.network(.report(server: PoolScene.one, [port], restoredFilters: 0)), by: .server(PoolScene.one))
+
+        #expect(try move("a", to: "xenbr0") == .done(.none))
+
+        #expect(try machine("a").ports == [])
     }
 
     @Test("a carried VLAN needs the right to its network, and keeps that network from being deleted")

@@ -213,6 +213,11 @@ extension MachineRequirements {
 }
 
 extension [InterfaceRequirement] {
+    /// The interfaces that were in another network before.
+    package func moved(since former: [InterfaceRequirement]) -> [InterfaceRequirement] {
+        filter { now in former.contains { $0.address == now.address && $0.bridge != now.bridge } }
+    }
+
     /// The ways in which these interfaces differ from those of a snapshot or a backup, by position. Empty if there are none.
     package func differences(from former: [InterfaceSettings]) -> Message {
         .sequence(

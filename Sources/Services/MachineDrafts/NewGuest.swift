@@ -82,6 +82,8 @@ package struct NewGuest: Sendable {
                 "The clone has no cloud-init settings. Its guest keeps the host name and any fixed address of \"\(original.name)\".")
         }
         for (position, interface) in original.requirements.interfaces.enumerated() {
+            // cloud-init has set the reserved address of the original, so it must set another one in the clone.
+            if cloudInit != nil, !interface.settings.addresses.isEmpty, position < copied.count { copied[position].setsOwnAddress = false }
             // A chosen address in the subnet of the original has the same router.
             for (index, own) in (interfaces.dropFirst(position).first?.addresses ?? []).enumerated() where own.gateway == nil {
                 interfaces[position].addresses[index].gateway = interface.settings.addresses.first { $0.subnet == own.subnet }?.gateway

@@ -15,6 +15,9 @@ package struct ReturningMachine: Sendable {
     ) throws(APIRefusal) {
         var spec = isCopy ? saved.forCopy : saved
         var notes = spec.keepServers(of: state)
+        if isCopy, saved.guest?.cloudInit?.networkConfig?.isEmpty == false {
+            notes.append("The copy does not get the network-config of the original, because its addresses differ.")
+        }
         let tags = Array(spec.tags.lazy.compactMap { TagSelector($0) }.prefix(RestoreCommand.mostTags))
         var details = tags.map { MachineRequest.putTag($0.key, $0.value ?? "") }
         let rest = spec.tags.count - tags.count + min(max(0, spec.omittedTags ?? 0), PoolLimits.tagsPerMachine)

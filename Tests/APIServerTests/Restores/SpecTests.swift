@@ -290,6 +290,7 @@ struct SpecTests {
         for copy in [clone, child] { #expect(copy.tags.isEmpty && !copy.isLocked && copy.requirements.heldAddresses.isEmpty) }
         #expect(clone.cloudInit?.hostName == "clone" && clone.cloudInit?.user == "anna")
         #expect(clone.cloudInit?.searchDomains == ["example.org"] && clone.cloudInit?.networkConfig.isEmpty == true)
+        #expect(clone.requirements.interfaces.map(\.settings.setsOwnAddress) == [false])
         #expect(child.cloudInit?.hasLogin == false)
     }
 

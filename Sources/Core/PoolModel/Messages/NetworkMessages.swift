@@ -18,6 +18,7 @@ extension Message {
     package static let guestUserInvalid = Message(code: "guest-user-invalid")
     package static let guestUserIsOfSystem = Message(code: "guest-user-is-of-system")
     package static let interfaceDiffers = Message(code: "interface-differs")
+    package static let interfaceMoved = Message(code: "interface-moved")
     package static let interfaceWasSet = Message(code: "interface-was-set")
     package static let ipAddressReserved = Message(code: "ip-address-reserved")
     package static let ipAddressSeen = Message(code: "ip-address-seen")

@@ -14,6 +14,9 @@ enum MachineChangeText {
             changes.append(.processorsSet(virtualCPUs: new.virtualCPUs, former: old.virtualCPUs))
         }
         if changed.configuration != machine.configuration { changes.append(.configurationEdited) }
+        for moved in new.interfaces.moved(since: old.interfaces).prefix(8) {
+            changes.append(.interfaceMoved(mac: AddressCounter.text(of: moved.address ?? 0), network: moved.bridge))
+        }
         if changed.autostart != machine.autostart { changes.append(changed.autostart.message) }
         if changed.protection != machine.protection { changes.append(.protectionSet(wish: changed.protection)) }
         // If nothing else has changed, the preferred servers were given again to name the server of the disks.

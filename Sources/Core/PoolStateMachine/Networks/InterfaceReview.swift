@@ -74,7 +74,7 @@ struct InterfaceReview {
         let own = former.setsOwnAddress ? former.addresses + former.parkedAddresses : []
         var wanted = interface
         wanted.isRestored = true
-        wanted.settings = InterfaceSettings(addresses: own)
+        wanted.settings = InterfaceSettings(addresses: own.filter { !wouldDisplace($0.address, with: interface) })
         var settings = remainder(of: wanted)
         let parked = own.filter { settings.address(of: $0.address.version) == nil }
         settings.parkedAddresses = parked
@@ -83,6 +83,18 @@ struct InterfaceReview {
         settings.vlans = former.vlans
         try requireFit(of: settings.vlans, beside: interface.bridge)
         return settings
+    }
+
+    /// Whether a name server or the guest of another group has an address that an interface brings along. A user may have chosen that
+    /// address, so the rights of an administrator who moves the interface do not count.
+    private func wouldDisplace(_ address: IPAddress, with interface: InterfaceRequirement) -> Bool {
+        let network = state.networks[interface.bridge]
+        let bridges = names(of: interface)
+        if network?.nameServers.contains(address) == true {
+            // A name server that is a guest can return.
+            return !state.machines.addresses.released.contains { $0.address == address && bridges.contains($0.network) }
+        }
+        return network?.range(of: address.version)?.contains(address) != true && isSeenAtStranger(address, in: bridges)
     }
 
     /// Returns those settings of a restored interface that pass the checks.

@@ -63,6 +63,7 @@ enum NetworkWords {
         Interface {position} {addresses?has the address {addresses:and}|has no fixed address}.{lost? It no longer has \
         {lost:and}.}{untrusted? It is no longer trusted.}{vlans? It no longer carries {vlans:and}.}
         """,
+        .interfaceMoved: "Its interface {mac} was moved to network {network}.",
         .interfaceWasSet: """
         The interface {mac} of "{vm}" has {addresses?the address {addresses:and}|no fixed address} now.{shared? It may also use \
         {shared:and}.}{trusted? It is trusted.}{own? Its guest sets its own address.}{vlans? It also carries \
