@@ -12,8 +12,8 @@ struct ESXiTests {
         memSize = "64"
         scsi0:0.present = "TRUE"
         scsi0:0.fileName = "erp.vmdk"
-        scsi0:1.present = "TRUE"
-        scsi0:1.fileName = "/vmfs/volumes/5d96/erp/erp.vmdk"
+        scsi0:1.present = "TRUE" # added by hand
+        scsi0:1.fileName = /vmfs/volumes/5d96/erp/erp.vmdk
         """,
         "[one] erp/erp.vmdk": disk, "[one] erp/erp-flat.vmdk": String(repeating: "a", count: 512),
         "[two] erp/erp.vmdk": disk, "[two] erp/erp-flat.vmdk": String(repeating: "b", count: 512),

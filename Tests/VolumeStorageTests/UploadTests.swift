@@ -42,6 +42,20 @@ struct UploadTests {
         #expect(scene.names("iso") == [".debian.iso.json", "debian.iso"])
     }
 
+    @Test("zeros at the end count, and late zeros of a former attempt cut nothing off")
+    func keepsBytesBehindLateZeros() throws {
+        let folder = try TemporaryFolder()
+        let file = OpenFile(descriptor: open("\(folder.path)/draft", O_RDWR | O_CREAT, 0o600), path: "draft")
+
+        try file.appendWithHoles([0, 0], at: 0)
+        try file.appendWithHoles([7], at: 2)
+        try file.appendWithHoles([0, 0], at: 3)
+        try file.appendWithHoles([0, 0], at: 0)
+        try file.appendWithHoles([], at: 0)
+
+        #expect(try file.read(limit: 9) == [0, 0, 7, 0, 0])
+    }
+
     @Test("an upload counts against the limit for the copies of its server")
     func sharesLimit() async throws {
         let scene = try await Scene { $0.copyBytesPerSecond = 1 }

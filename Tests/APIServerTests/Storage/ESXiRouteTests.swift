@@ -5,6 +5,7 @@ import PoolStateMachine
 import Testing
 
 @testable import APIServer
+@testable import PoolRequests
 
 /// Its machines are off, except the one with the name `running`.
 private struct FakeESXi: ESXiPort {
@@ -25,11 +26,60 @@ private struct FakeESXi: ESXiPort {
     { offset }
 }
 
+/// Answers with the name of the server, if it gets the session and the body.
+private struct EchoingServer: MemberForwarding {
+    func line(to server: MemberDocument, token: String) -> MemberForwarding.Line {
+        { _, path, _, body in
+            guard token == "admin-secret", path == "/v1/esxi/copies", body?.isEmpty == false else { return nil }
+            return APIReply(status: 200, headers: [APIReply.Header("Set-Cookie", "a=b")], content: .bytes(Array(server.name.utf8)))
+        }
+    }
+}
+
 @Suite("Imports from ESXi")
 struct ESXiRouteTests {
+    private static let login = #"{"host": "esx1", "fingerprint": "\#(String(repeating: "0", count: 64))", "user": "root", "password": "x"}"#
+
     private static func body(_ name: String, isDry: Bool = true) -> String {
-        let login = #"{"host": "esx1", "fingerprint": "\#(String(repeating: "0", count: 64))", "user": "root", "password": "x"}"#
-        return #"{"package": "\#(name)", "esxi": \#(login), "dryRun": \#(isDry)}"#
+        #"{"package": "\#(name)", "esxi": \#(login), "dryRun": \#(isDry)}"#
+    }
+
+    @Test("before the copy, a quota must have room for the package and for the disks")
+    func checksQuota() async throws {
+        let scene = try await StorageScene(try await Scene(esxi: FakeESXi())).scene
+        func trial(limit: Int) async throws -> Scene.Answer {
+            _ = try await scene.send("POST", "/v1/groups", #"{"name": "shop\#(limit)", "diskLimitMiB": \#(limit)}"#)
+            let body = #"{"package": "erp", "esxi": \#(Self.login), "dryRun": true, "group": "shop\#(limit)"}"#
+            return try await scene.send("POST", "/v1/imports", body)
+        }
+
+        #expect(try await trial(limit: 1).problem?.refusal == "quota-exceeded")
+        #expect(try await trial(limit: 2).document(ImportDocument.self).obstacles.count == 1)
+        #expect(try await trial(limit: 3).document(ImportDocument.self).obstacles.count == 0)
+    }
+
+    @Test("for a copy on another server, a command is redirected, and the request of a browser is passed on")
+    func reachesOtherServer() async throws {
+        let scene = try await StorageScene(try await Scene(forwarding: EchoingServer(), esxi: FakeESXi())).scene
+        let trial = try await scene.send("POST", "/v1/imports", Self.body("erp")).document(ImportDocument.self)
+        let name = try #require(trial.copy).package
+        let creation = #"{"name": "\#(name)", "kind": "package", "repository": "main", "upload": {"bytes": 2097152}}"#
+        _ = try await scene.send("POST", "/v1/volumes", creation)
+        await scene.gateway.apply(.released(server: ServerID(1), session: SessionNumber(1)), .server(ServerID(1)))
+        let body = #"{"esxi": \#(Self.login), "machine": "erp", "package": "\#(name)"}"#
+
+        let redirected = try await scene.send("POST", "/v1/esxi/copies", body)
+        let passed = try await scene.send("POST", "/v1/esxi/copies", body, headers: ["cookie": "__Host-ovm-session=admin-secret"])
+        let foreign = try await scene.send("POST", "/v1/esxi/copies", body.replacing(#""erp""#, with: #""crm""#))
+
+        #expect(redirected.status == 307 && redirected.headers["Location"]?.hasSuffix("/v1/esxi/copies") == true)
+        #expect(passed.text == "beta" && passed.headers["Set-Cookie"] == nil)
+        #expect(foreign.status == 409)
+    }
+
+    @Test("a command in an error is only for the command line")
+    func separatesCommands() {
+        #expect(ESXiHandlers.refusal("It is busy. Wait (`ovm task ls`).").problem.remedy?.text == "Wait.")
     }
 
     @Test("a dry run needs an administrator, and finds obstacles and outdated copies before a package exists")

@@ -19,13 +19,18 @@ struct VMXDescriptor {
     private init(_ folder: PackageFolder) throws(VolumeError) {
         self.folder = folder
         for line in try folder.descriptor.text().split(whereSeparator: \.isNewline) {
-            guard let equals = line.firstIndex(of: "="), line.first(where: { !$0.isWhitespace }) != "#" else { continue }
-            let rest = line[equals...].dropFirst().drop(while: \.isWhitespace)
-            let whole = rest.first == "\"" ? rest.dropFirst().prefix { $0 != "\"" } : rest.prefix { !$0.isWhitespace }
-            let value = String(decoding: whole.utf8.prefix(XMLElement.longestText), as: UTF8.self)
-            values[line[..<equals].lowercased().filter { !$0.isWhitespace }] = PlainText.unescaped(value, after: "|")
+            guard let setting = Self.setting(in: line) else { continue }
+            values[setting.key] = setting.value
             guard values.count <= Self.mostKeys else { throw folder.descriptor.refusal("has too many settings", "Check the file.") }
         }
+    }
+
+    static func setting(in line: Substring) -> (key: String, value: String)? {
+        guard let equals = line.firstIndex(of: "="), line.first(where: { !$0.isWhitespace }) != "#" else { return nil }
+        let rest = line[equals...].dropFirst().drop(while: \.isWhitespace)
+        let whole = rest.first == "\"" ? rest.dropFirst().prefix { $0 != "\"" } : rest.prefix { !$0.isWhitespace }
+        let value = String(decoding: whole.utf8.prefix(XMLElement.longestText), as: UTF8.self)
+        return (line[..<equals].lowercased().filter { !$0.isWhitespace }, PlainText.unescaped(value, after: "|"))
     }
 
     private func isOn(_ key: String) -> Bool { ["true", "yes", "1"].contains(values[key]?.lowercased() ?? "") }

@@ -62,19 +62,18 @@ struct ESXiArchive: ByteSource, Sendable {
 
     private mutating func addMachine(at path: DatastorePath) throws(VolumeError) {
         var lines = try self.lines(at: path)
-        let settings = Set(lines.map(Self.plain))
-        for (index, line) in lines.enumerated() {
-            let key = Self.plain(line).prefix { $0 != "=" }
-            let words = line.split(separator: "\"", omittingEmptySubsequences: false)
-            guard key.hasSuffix(".filename"), !key.hasPrefix("#"), words.count == 3, words[1].lowercased().hasSuffix(".vmdk") else {
-                continue
-            }
-            let device = key.dropLast(".filename".count)
-            guard ["true", "yes", "1"].contains(where: { settings.contains("\(device).present=\($0)") }) else { continue }
-            let disk = try follow(PlainText.unescaped(String(words[1]), after: "|"), from: path)
+        // For a line that is missed here, the reader would take another disk with the same name. So both read a line in the same way.
+        let settings = lines.map { VMXDescriptor.setting(in: $0[...]) }
+        var values: [String: String] = [:]
+        for case let setting? in settings { values[setting.key] = setting.value.lowercased() }
+        for (index, setting) in settings.enumerated() {
+            guard let setting, setting.key.hasSuffix(".filename"), setting.value.lowercased().hasSuffix(".vmdk") else { continue }
+            let device = setting.key.dropLast(".filename".count)
+            guard ["true", "yes", "1"].contains(values["\(device).present"] ?? "") else { continue }
+            let disk = try follow(setting.value, from: path)
             if names[disk] == nil { try addDisk(at: disk) }
             let own = try name(of: disk)
-            lines[index] = "\(words[0])\"\(own)\""
+            lines[index] = "\(setting.key) = \"\(own)\""
         }
         try add(lines, at: path)
     }

@@ -37,6 +37,8 @@ struct ESXiLine: Sendable {
     private let address: String
     private let key: SHA256Digest
     var cookie: String?
+    /// A slow host with hundreds of files would otherwise hold a thread for hours.
+    var deadline: ContinuousClock.Instant? = ContinuousClock.now + .seconds(300)
 
     init(to address: String, fingerprint: SHA256Digest, _ stop: StopSign) throws(VolumeError) {
         let certificate = try Self.certificate(of: address, stop)
@@ -59,6 +61,9 @@ struct ESXiLine: Sendable {
     ///   - options: lines for the configuration of curl. They are not in the list of processes.
     ///   - most: the limit for the body, in bytes.
     func send(_ target: String, _ options: [String], most: Int, _ stop: StopSign) throws(VolumeError) -> Answer {
+        if let deadline, ContinuousClock.now > deadline {
+            throw VolumeError(.interrupted, "The ESXi host \(address) answers too slowly. Check its load, then try again.")
+        }
         var options = options + ["include", Self.option("pinnedpubkey", "sha256//\(Data(key.bytes).base64EncodedString())")]
         if let cookie { options.append(Self.option("header", "Cookie: \(cookie)")) }
         guard let answer = Answer(try Self.run(address, target, options, most: most + Self.headBytes, stop)) else { throw strangeAnswer }

@@ -20,7 +20,9 @@ struct ESXiSession: Sendable {
 
     /// ESXi has room for few sessions, and keeps a forgotten one for half an hour.
     func logOut() {
-        do throws(VolumeError) { _ = try call("Logout", Self.sessions, StopSign()) } catch { return }
+        var session = self
+        session.line.deadline = nil
+        do throws(VolumeError) { _ = try session.call("Logout", Self.sessions, StopSign()) } catch { return }
     }
 
     func machines(_ stop: StopSign) throws(VolumeError) -> [ESXiMachine] {

@@ -152,8 +152,8 @@ final class Upload: Sendable {
 }
 
 extension OpenFile {
-    /// Zeros take no space. `offset` must be the end of the file.
-    fileprivate func appendWithHoles(_ bytes: [UInt8], at offset: Int64) throws(StorageStop) {
+    /// Zeros take no space. The file must have no other data at their place.
+    func appendWithHoles(_ bytes: [UInt8], at offset: Int64) throws(StorageStop) {
         let unit = 64 << 10
         let result: Result<Void, StorageStop> = bytes.withUnsafeBytes { buffer in
             do throws(StorageStop) {
@@ -164,8 +164,9 @@ extension OpenFile {
                     try self.write(UnsafeRawBufferPointer(rebasing: buffer[done..<start]), at: offset + Int64(done))
                     done = end
                 }
+                // The last byte sets the length. A late ftruncate(2) of a former attempt would cut off the bytes of its successor.
+                done = min(done, max(0, buffer.count - 1))
                 try self.write(UnsafeRawBufferPointer(rebasing: buffer[done...]), at: offset + Int64(done))
-                if done == buffer.count { try setLength(offset + Int64(done)) }
                 return .success(())
             } catch { return .failure(error) }
         }

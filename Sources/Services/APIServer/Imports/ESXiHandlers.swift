@@ -133,7 +133,8 @@ struct ESXiHandlers: Handlers {
                 return Reply(ESXiProgressDocument(offset: offset), read)
             } catch {
                 guard Task.isCancelled || error.kind != .other && error.kind != .full else { throw Self.refusal(error.message) }
-                return Reply(ESXiProgressDocument(offset: await api.volumes.received(for: job) ?? 0, cause: error.message), read)
+                let cause = Message.foreign(error.message).wording.detail
+                return Reply(ESXiProgressDocument(offset: await api.volumes.received(for: job) ?? 0, cause: cause), read)
             }
         }
     }
@@ -166,7 +167,10 @@ struct ESXiHandlers: Handlers {
         return "esxi-\(plain.prefix(40))-\(digest.hexadecimal.prefix(12))-"
     }
 
-    static func refusal(_ sentences: String) -> APIRefusal { APIRefusal(.conflict, cause: sentences, remedy: nil) }
+    static func refusal(_ sentences: String) -> APIRefusal {
+        let shown = Message.foreign(sentences).shown
+        return APIRefusal(.conflict, cause: shown.sentence ?? "", remedy: shown.remedy)
+    }
 
     private func port() throws(APIRefusal) -> any ESXiPort {
         guard let port = api.esxi else { throw Self.refusal("This agent cannot read from ESXi. Send the request to another server.") }

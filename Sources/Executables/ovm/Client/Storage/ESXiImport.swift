@@ -59,11 +59,16 @@ struct ESXiImport {
         for name in names {
             var row = Listing.Machine(name: name)
             do {
-                // Each machine gets only the mappings of its own networks.
+                // Each machine gets only the mappings of its own networks, and the names of its own parts.
                 var wanted = request(name)
                 let mappings = wanted.networks ?? []
+                let leftOut = wanted.leaveOut ?? []
                 wanted.networks = nil
+                wanted.leaveOut = nil
                 var machine = try await trial(wanted)
+                let parts: [String] = machine.unusableParts.map(\.name) + machine.interfaces.indices.map { "interface \($0)" }
+                wanted.leaveOut = leftOut.filter { parts.contains($0) }
+                if wanted.leaveOut?.isEmpty == false { machine = try await trial(wanted) }
                 let own = Set(machine.interfaces.map(\.formerNetwork))
                 wanted.networks = mappings.filter { own.contains($0.from) }
                 if wanted.networks?.isEmpty == false { machine = try await trial(wanted) }
