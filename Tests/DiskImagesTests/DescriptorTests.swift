@@ -108,9 +108,12 @@ struct DescriptorTests {
         )[0]
 
         #expect(machine.firmware == .uefi && machine.system == .windows && machine.uuid?.description == uuid)
-        #expect(machine.interfaces.dropFirst() == [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ")])
+        #expect(
+            machine.interfaces.dropFirst() == [
+                .init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ", isUnplugged: true),
+            ])
         let expected: Set<ImportOmission> = [
-            .init(.secureBoot), .init(.setting, "nestedHVEnabled"), .init(.licence), .init(.disconnected, "2"), .init(.accessory, "Floppy"),
+            .init(.secureBoot), .init(.setting, "nestedHVEnabled"), .init(.licence), .init(.accessory, "Floppy"),
             .init(.tpm, "tpm"), .init(.disk, "LUN"),
         ]
         #expect(Set(machine.omissions) == expected)

@@ -21,7 +21,7 @@ struct PackageRoundTripTests {
         machine.system = .windows
         machine.domainType = .pv
         machine.devices = ["xvda", "xvde"]
-        machine.interfaces = [.init(network: ""), .init(network: "LAN", address: 0x0050_568A_1007)]
+        machine.interfaces = [.init(network: ""), .init(network: "LAN", address: 0x0050_568A_1007, isUnplugged: true)]
         (machine.disks, machine.drives) = (["a", "a"], ["", "setup.iso"])
         machine.omissions = ImportOmission.Kind.allCases.map { ImportOmission($0, $0.rawValue) }
         let findings = StorageFindings(contents: PackageContents(members: [member], machines: [machine, PackagedMachine(name: "")]))

@@ -59,6 +59,7 @@ extension WirePackagedMachine {
         networks = machine.interfaces.map { interface in
             .with {
                 $0.network = interface.network
+                $0.isUnplugged = interface.isUnplugged
                 if let address = interface.address { $0.address = address }
             }
         }
@@ -82,7 +83,9 @@ extension WirePackagedMachine {
         }
         machine.interfaces =
             Array(repeating: PackagedMachine.Interface(network: ""), count: Int(interfaces))
-            + networks.map { PackagedMachine.Interface(network: $0.network, address: $0.hasAddress ? $0.address : nil) }
+            + networks.map {
+                PackagedMachine.Interface(network: $0.network, address: $0.hasAddress ? $0.address : nil, isUnplugged: $0.isUnplugged)
+            }
         machine.omissions = try omissions.converted { (wire) throws(WireError) in
             guard let kind = ImportOmission.Kind(rawValue: wire.kind) else { throw .unknown("packaged_machine.omissions") }
             return ImportOmission(kind, wire.subject)

@@ -64,10 +64,12 @@ package struct PackagedMachine: Hashable, Sendable {
         package let network: String
         /// The 48 bits of its MAC address.
         package let address: UInt64?
+        package let isUnplugged: Bool
 
-        package init(network: String, address: UInt64? = nil) {
+        package init(network: String, address: UInt64? = nil, isUnplugged: Bool = false) {
             self.network = network
             self.address = address
+            self.isUnplugged = isUnplugged
         }
     }
 
@@ -135,8 +137,6 @@ package struct ImportOmission: Hashable, Sendable {
         case file
         /// A disk that several machines have used. The machine gets a copy of its own.
         case sharing
-        /// An interface that was not connected.
-        case disconnected
         case tpm
         case secureBoot = "secure-boot"
         /// The stored variables of the firmware.
@@ -156,7 +156,7 @@ package struct ImportOmission: Hashable, Sendable {
         package var stopsImport: Bool {
             switch self {
             case .device, .disk, .unusedDisk, .file, .tpm: true
-            case .accessory, .setting, .medium, .sharing, .disconnected, .secureBoot, .variables: false
+            case .accessory, .setting, .medium, .sharing, .secureBoot, .variables: false
             case .properties, .licence, .state, .running, .checksum: false
             }
         }

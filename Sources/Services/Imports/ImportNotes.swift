@@ -32,8 +32,6 @@ struct ImportNotes {
         case .medium: "These CDs are left out, because they are not in the package: \(list)."
         case .file: "These files of the package are not used: \(list)."
         case .sharing: "Several machines have shared these disks, and this one gets a copy of its own: \(list)."
-        case .disconnected:
-            "These interfaces were not connected, and are connected now: \(subjects.joined(separator: ", ")). Detach them if that matters."
         case .tpm: "The TPM is left out. A disk with BitLocker needs its recovery key, and Windows 11 refuses upgrades."
         case .secureBoot: "Secure Boot is left out. The guest boots without it."
         case .variables: "The stored UEFI variables are left out. The firmware looks for a boot loader on the disks instead."

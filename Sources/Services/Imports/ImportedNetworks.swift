@@ -13,6 +13,8 @@ struct ImportedNetworks {
     private(set) var notes: [String] = []
     /// The refusal for the networks that still need a mapping.
     private(set) var obstacle: APIRefusal?
+    /// The positions within `interfaces` of those that were not connected.
+    private(set) var unplugged: [Int] = []
 
     /// The interfaces that have a network.
     var interfaces: [InterfaceConfiguration] {
@@ -45,6 +47,12 @@ struct ImportedNetworks {
         for (interface, name) in zip(machine.interfaces, former) {
             let address = mayKeep ? interface.address.map { MACAddress(value: $0).description } : nil
             documents.append(ImportedInterfaceDocument(formerNetwork: name, network: targets[name], mac: address))
+        }
+        let mapped = machine.interfaces.indices.filter { targets[former[$0]] != nil }
+        unplugged = mapped.indices.filter { machine.interfaces[mapped[$0]].isUnplugged }
+        let result = choices.kind == .disk ? "so it is unplugged" : "but a machine from this template gets it plugged in"
+        for (index, interface) in machine.interfaces.enumerated() where interface.isUnplugged {
+            notes.append("Interface \(index) was not connected, \(result).")
         }
         if isKept, !mayKeep, machine.interfaces.contains(where: { $0.address != nil }) {
             notes.append("The interfaces get new MAC addresses, because only an administrator may keep them.")

@@ -42,6 +42,8 @@ package struct MachineImport: Sendable {
     package let obstacles: [APIRefusal]
     /// Nil for a template.
     package private(set) var addresses: GuestAddresses?
+    /// The positions of the interfaces that were not connected.
+    package let unplugged: [Int]
 
     package init(_ choices: ImportChoices, by caller: Caller, _ state: PoolView) throws(APIRefusal) {
         let package = try state.volume(atPath: choices.wanted.package, noun: "uploaded file")
@@ -75,6 +77,7 @@ package struct MachineImport: Sendable {
 
         let networks = try ImportedNetworks(of: machine, choices, by: caller, state)
         notes.add(networks.notes)
+        unplugged = networks.unplugged
         if networks.documents.isEmpty, !contents.machines.isEmpty { parts.addInterfaces() }
         settings.interfaces = networks.interfaces
         settings.chooseCards()

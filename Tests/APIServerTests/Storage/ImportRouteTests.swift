@@ -37,7 +37,7 @@ struct ImportRouteTests {
         small.disks = ["boot.vmdk"]
         small.drives = ["setup.iso"]
         small.omissions = [.init(.accessory, "Floppy")]
-        small.interfaces = [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ")]
+        small.interfaces = [.init(network: "VM Network", address: 0x0050_568A_1007), .init(network: "DMZ", isUnplugged: true)]
         var large = small
         large.size = "large"
         large.virtualCPUs = 4
@@ -132,6 +132,17 @@ struct ImportRouteTests {
         #expect(
             machine.requirements.interfaces.map(\.settings.addresses.count) == [0, 0] && made.commands.contains { $0.contains("--ip") })
         #expect(!made.notes.contains { $0.contains("`ovm") })
+    }
+
+    @Test("an interface that was not connected is unplugged, also behind one that is left out", arguments: [false, true])
+    func unplugs(isAlone: Bool) async throws {
+        let alone = #""leaveOut": ["interface 0"], "networks": [{"from": "DMZ", "to": "shop"}]"#
+        let expected: [Bool] = isAlone ? [true] : [false, true]
+
+        let made = try #require(try await send(isAlone ? alone : Self.mapping).made)
+
+        let machine = try #require(await VirtualMachineName(made.name).flatMap(scene.gateway.state.machine))
+        #expect(machine.requirements.interfaces.map(\.settings.isUnplugged) == expected)
     }
 
     @Test("an unusable part stops a machine and a template until it is named, and a guest from Xen keeps its devices")

@@ -21,12 +21,11 @@ extension PackagedMachine {
         for (index, interface) in described.prefix(Self.mostElements + 1).enumerated() {
             let address = interface.address.flatMap { MACAddress($0) }.flatMap { $0.isMulticast || $0.value == 0 ? nil : $0 }
             if let text = interface.address, !text.isEmpty, address == nil { omit(.setting, "MAC address \(text)") }
-            if !interface.isConnected { omit(.disconnected, "\(index)") }
             let isUnknown = interface.network.isEmpty && interface.identity.isEmpty
             let key = isUnknown ? ["\(index)"] : [interface.network, interface.identity]
             let name = names[key] ?? PlainText.unique(interface.network, among: Array(names.values))
             names[key] = name
-            interfaces.append(Interface(network: name, address: address?.value))
+            interfaces.append(Interface(network: name, address: address?.value, isUnplugged: !interface.isConnected))
         }
     }
 

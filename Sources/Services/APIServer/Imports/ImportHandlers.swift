@@ -40,7 +40,10 @@ struct ImportHandlers: Handlers {
 
     func definition(of plan: MachineImport, _ choices: ImportChoices) throws(APIRefusal) -> MachineDefinition {
         let machine = try MachineReading(plan.draft.text)
-        let requirements = plan.addresses?.kept(in: machine.requirements) ?? machine.requirements
+        var requirements = plan.addresses?.kept(in: machine.requirements) ?? machine.requirements
+        for index in requirements.interfaces.indices where plan.unplugged.contains(index) {
+            requirements.interfaces[index].settings.isUnplugged = true
+        }
         return MachineDefinition(
             name: machine.name, uuid: machine.uuid, configuration: plan.draft.text, requirements: requirements,
             preferredServers: [], configuredName: machine.configuredName, group: choices.group,
