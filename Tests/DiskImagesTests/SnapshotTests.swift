@@ -55,6 +55,13 @@ struct SnapshotTests {
         try expectOld(name, newest: newest)
     }
 
+    @Test("the parent of a machine's snapshot is no unused file")
+    func refusesSnapshot() throws {
+        try shell("\(Self.vmdk); \(Self.vmx); sed -i s/db.vmdk/later.vmdk/ db.vmx")
+
+        #expect(refusedByClient("db.vmx").contains("qemu-img convert"))
+    }
+
     @Test("a snapshot of Hyper-V is found by the GUID of its parent")
     func followsLinkage() throws {
         try shell("new vhdx a.vhdx 1M; new vhdx b.avhdx 1M; printf 0123456789ABCDEF | dd of=a.vhdx bs=1 seek=65568 conv=notrunc")

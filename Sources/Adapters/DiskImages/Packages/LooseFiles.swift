@@ -36,7 +36,7 @@ package struct LooseFiles: Sendable {
             }
             return ForeignBytes(try OpenImage(path, name: name), name: name)
         }
-        _ = try format.read(files)
+        let described = try format.read(files)
         let all = try Self.files(in: folder)
         // The other files of a shared folder belong to other machines.
         let own = format != .vmdk && all.count(where: format.matches) == 1 ? all : []
@@ -44,6 +44,16 @@ package struct LooseFiles: Sendable {
             all.filter { $0.lowercased() == "\(name.dropLast(4).lowercased()).mf" } + own.filter { $0.lowercased().hasSuffix(".mf") }
         if format == .ovf, let manifest = manifests.first { _ = try files.file(manifest) }
         try LocalSnapshots.requireNewest(files.used.map { "\(folder)/\($0)" })
+        // Otherwise its parent would count as an unused file, which the operator is asked to leave out.
+        for image in described.images where image.content == .image {
+            guard let file = image.bytes else { continue }
+            let links = DiskLinks(of: file)
+            guard links.merger == .qemu, !links.parentNames.isEmpty else { continue }
+            throw file.refusal(
+                "is a snapshot, and depends on a parent file",
+                "Merge them with `qemu-img convert -O vmdk FILE merged.vmdk`, where FILE is the snapshot. Name the result in the descriptor."
+            )
+        }
         self.folder = folder
         names = files.used
         unused = own.filter { !files.used.contains($0) && CompanionFiles.isImage($0) }

@@ -118,6 +118,8 @@ struct PackageImport {
 
     /// The names that are tried for the file. Another account may have uploaded a file with the same name.
     private static let names = 1...9
+    private static let unseenSnapshots =
+        "The pool cannot look for snapshots beside a URL. If this disk has one, the file has old data: merge them, and import the result."
 
     func upload(_ client: PoolClient) async throws -> VolumeDocument {
         let given = StorageName.volume(for: source.source, without: [])
@@ -125,7 +127,9 @@ struct PackageImport {
         for number in Self.names {
             let own = number == 1 ? name : "\(name.prefix(98))-\(number)"
             do {
-                return try await FileTransfer(source: source, kind: "package", name: own).run(client)
+                let uploaded = try await FileTransfer(source: source, kind: "package", name: own).run(client)
+                if source.isAddress, uploaded.contents?.machine == nil { Console.warn([Self.unseenSnapshots]) }
+                return uploaded
             } catch let error as ClientError where error.isTakenVolumeName && number < Self.names.upperBound {
                 continue
             } catch is FileTransfer.NameOfAnotherFile { continue }
