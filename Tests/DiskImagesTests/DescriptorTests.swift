@@ -70,6 +70,11 @@ struct DescriptorTests {
         #expect(try machines(boot).map(\.disks) == [["shop-disk2.vmdk", "shop-disk1.vmdk", "empty-3072M"]])
     }
 
+    @Test("a disk of oVirt can name its file by the path")
+    func findsFileByPath() throws {
+        #expect(try machines((#"fileRef="file1""#, #"fileRef="shop-disk1.vmdk""#)) == machines())
+    }
+
     @Test("each size has its own hardware, never the sum, and the default comes first")
     func readsSizes() throws {
         let options = """

@@ -201,12 +201,12 @@ struct ForeignPackageTests {
                     "name_label": "mail", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "memory_dynamic_max": "1073741824",
                     "VCPUs_at_startup": "2", "HVM_boot_policy": "BIOS order", "is_a_snapshot": "<boolean>0</boolean>",
                     "HVM_boot_params": "<struct><member><name>firmware</name><value>uefi</value></member></struct>",
-                    "VBDs": list("Ref:2", "Ref:3"), "VIFs": list("Ref:5"), "VTPMs": list("Ref:9"),
+                    "VBDs": list("Ref:2", "Ref:3"), "VIFs": list(), "VTPMs": list("Ref:9"),
                 ]),
             Self.record("VBD", "Ref:2", ["type": "CD", "userdevice": "3", "VDI": "OpaqueRef:NULL"]),
             Self.record("VBD", "Ref:3", ["type": "Disk", "userdevice": "4", "VDI": "Ref:4"]),
             Self.record("VDI", "Ref:4", ["virtual_size": "8388608"]),
-            Self.record("VIF", "Ref:5", ["MAC": "6a:1b:00:00:00:01", "network": "Ref:6"]),
+            Self.record("VIF", "Ref:5", ["MAC": "6a:1b:00:00:00:01", "network": "Ref:6", "VM": "Ref:1"]),
             Self.record("network", "Ref:6", ["name_label": "LAN"]),
         ]
         let objects = "<member><name>objects</name><value><array><data>\(records.joined())</data></array></value></member>"

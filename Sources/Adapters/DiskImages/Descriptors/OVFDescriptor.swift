@@ -58,7 +58,7 @@ struct OVFDescriptor {
     private static func remainder(of envelope: XMLElement, beside used: Set<String>, _ folder: PackageFolder) throws(VolumeError)
         -> [ImportOmission]
     {
-        let disks = envelope.descendants("Disk").filter { !used.contains(key(of: $0)) }
+        let disks = withFileIdentifiers(envelope.descendants("Disk"), in: envelope).filter { !used.contains(key(of: $0)) }
         var found = disks.filter { $0.attributes["fileRef"] ?? "" == "" }.map { ImportOmission(.accessory, key(of: $0)) }
         let ofDisks = Set(disks.compactMap { $0.attributes["fileRef"] })
         // Only the dialog of an importer shows translations and icons.
@@ -73,6 +73,21 @@ struct OVFDescriptor {
             found.append(ImportOmission(ofDisks.contains(identifier) ? .unusedDisk : .file, path))
         }
         return found
+    }
+
+    /// In a storage domain of oVirt, `fileRef` has the path of a file instead of its identifier.
+    private static func withFileIdentifiers(_ disks: [XMLElement], in envelope: XMLElement) -> [XMLElement] {
+        var identifiers: [String: String] = [:]
+        for key in ["href", "id"] {
+            for file in envelope.child("References")?.children("File") ?? [] {
+                if let name = file.attributes[key], !name.isEmpty { identifiers[name] = file.attributes["id"] }
+            }
+        }
+        return disks.map { (disk) -> XMLElement in
+            var attributes = disk.attributes
+            if let identifier = identifiers[attributes["fileRef"] ?? ""] { attributes["fileRef"] = identifier }
+            return XMLElement(name: disk.name, attributes: attributes)
+        }
     }
 
     /// Identifies the content of a disk.
@@ -92,7 +107,8 @@ struct OVFDescriptor {
         xenCenter = XenCenterSettings(of: hardware)
         let listed = levels[0].child("References")?.children("File") ?? []
         files = Dictionary(listed.map { ($0.attributes["id"] ?? "", $0) }) { first, _ in first }
-        disks = levels.flatMap { $0.sections("DiskSection") }.flatMap { $0.children("Disk") }
+        let described = levels.flatMap { $0.sections("DiskSection") }.flatMap { $0.children("Disk") }
+        disks = Self.withFileIdentifiers(described, in: levels[0])
         let declared = levels.flatMap { $0.sections("ProductSection") }.flatMap { $0.children("Property") }
         properties = Dictionary(declared.map { ($0.attributes["key"] ?? "", $0) }) { _, inner in inner }
         guard max(hardware.children.count, disks.count) <= Self.mostItems else {

@@ -25,9 +25,18 @@ struct XVADescriptor {
 
     private func record(_ reference: String) -> XMLElement? { places[reference].map { records[$0].fields } }
 
-    /// The records that a list names, in the order of a numbered field.
-    private func records(_ list: String, of machine: XMLElement, by field: String) -> [XMLElement] {
-        let found = (machine.member(list)?.elements ?? []).prefix(4 * PackagedMachine.mostElements).compactMap { record($0.scalar) }
+    /// The devices of one class. Xen Orchestra writes interfaces that name their machine, but are missing from its list.
+    private func references(_ kind: String, of machine: XMLElement) -> [String] {
+        let listed: [String] = machine.member("\(kind)s")?.elements.map(\.scalar) ?? []
+        guard let owner = records.first(where: { $0.kind == "VM" && $0.fields == machine })?.reference else { return listed }
+        let named = Set(listed)
+        let own: [String] = records.filter { $0.kind == kind && $0.fields.word("VM") == owner }.map(\.reference)
+        return listed + own.filter { !named.contains($0) }
+    }
+
+    /// The records of those devices, in the order of a numbered field.
+    private func records(_ kind: String, of machine: XMLElement, by field: String) -> [XMLElement] {
+        let found = references(kind, of: machine).prefix(4 * PackagedMachine.mostElements).compactMap { record($0) }
         let numbers = found.map { Self.position($0.word(field)) }
         return found.indices.sorted { (numbers[$0], $0) < (numbers[$1], $1) }.map { found[$0] }
     }
@@ -45,7 +54,7 @@ struct XVADescriptor {
         var machine = try machine(source)
         if all.count > 1 { machine.omit(.state, "snapshots") }
         addUnknownRecords(of: source, among: all, to: &machine)
-        let interfaces = records("VIFs", of: source, by: "device")
+        let interfaces = records("VIF", of: source, by: "device")
         machine.addInterfaces(
             interfaces.map {
                 let network = $0.word("network")
@@ -59,7 +68,7 @@ struct XVADescriptor {
             if ["locked", "disabled"].contains(interface.word("locking_mode")) { machine.omit(.setting, "locking mode of an interface") }
         }
         var (disks, drives): ([PackageImage], [ForeignBytes?]) = ([], [])
-        let devices = records("VBDs", of: source, by: "userdevice")
+        let devices = records("VBD", of: source, by: "userdevice")
         var names: [String] = []
         // An hvm guest boots from its first disk, whichever is marked.
         let first = machine.domainType == nil ? [] : ["true"]
@@ -101,10 +110,11 @@ struct XVADescriptor {
     /// Names the devices without a record, and the records that belong to no machine or have an unknown class.
     private func addUnknownRecords(of source: XMLElement, among all: [XMLElement], to machine: inout PackagedMachine) {
         for kind in ["VBD", "VIF"] {
-            func references(of owner: XMLElement) -> [String] { owner.member("\(kind)s")?.elements.map(\.scalar) ?? [] }
-            let listed = Set(all.flatMap(references))
+            func list(of owner: XMLElement) -> [String] { owner.member("\(kind)s")?.elements.map(\.scalar) ?? [] }
+            let own = references(kind, of: source)
+            let listed = Set(all.flatMap(list)).union(own)
             let strays = records.filter { $0.kind == kind && !listed.contains($0.reference) }.map(\.reference)
-            for reference in references(of: source).filter({ record($0) == nil }) + strays { machine.omit(.device, "\(kind) \(reference)") }
+            for reference in own.filter({ record($0) == nil }) + strays { machine.omit(.device, "\(kind) \(reference)") }
         }
         for record in records where !Self.known.contains(record.kind) { machine.omit(.device, "\(record.kind) \(record.reference)") }
         if let passed = source.member("other_config")?.word("pci"), !passed.isEmpty { machine.omit(.device, "pci \(passed)") }
