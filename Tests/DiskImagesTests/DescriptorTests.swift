@@ -75,6 +75,15 @@ struct DescriptorTests {
         #expect(try machines((#"fileRef="file1""#, #"fileRef="shop-disk1.vmdk""#)) == machines())
     }
 
+    @Test("a LUN of oVirt is a missing disk, and no unused one")
+    func namesLUN() throws {
+        let found = try machines(
+            ("</References>", #"<File ovf:id="lun" ovf:href="lun" ovf:disk_storage_type="LUN"/></References>"#),
+            ("</DiskSection>", #"<Disk ovf:diskId="lun" ovf:fileRef="lun"/></DiskSection>"#))
+
+        #expect(found[0].omissions.contains(ImportOmission(.disk, "lun")))
+    }
+
     @Test("each size has its own hardware, never the sum, and the default comes first")
     func readsSizes() throws {
         let options = """

@@ -70,7 +70,9 @@ struct OVFDescriptor {
             // After this lookup, the archive does not report the file a second time.
             _ = try folder.joinedFile(path)
             guard ofDisks.contains(identifier) || !shown.contains(identifier) else { continue }
-            found.append(ImportOmission(ofDisks.contains(identifier) ? .unusedDisk : .file, path))
+            // oVirt writes no drive for a LUN, although the machine uses it.
+            let kind: ImportOmission.Kind = entry.attributes["disk_storage_type"] == "LUN" ? .disk : .unusedDisk
+            found.append(ImportOmission(ofDisks.contains(identifier) ? kind : .file, path))
         }
         return found
     }
