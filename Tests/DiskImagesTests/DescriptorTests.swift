@@ -84,6 +84,13 @@ struct DescriptorTests {
         #expect(found[0].omissions.contains(ImportOmission(.disk, "lun")))
     }
 
+    @Test("the PCI slot of oVirt does not hide the MAC address")
+    func keepsAddressBesideSlot() throws {
+        let found = try machines(adding(item(10, 20, ["Address": "{slot=0x03, type=pci}", "MACAddress": "00:16:3e:00:00:01"])))
+
+        #expect(found[0].interfaces.last?.address == 0x0016_3E00_0001)
+    }
+
     @Test("each size has its own hardware, never the sum, and the default comes first")
     func readsSizes() throws {
         let options = """

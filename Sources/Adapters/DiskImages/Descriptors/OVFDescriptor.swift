@@ -224,11 +224,11 @@ struct OVFDescriptor {
 
     private func addInterfaces(_ items: [OVFItem], to machine: inout PackagedMachine) {
         let described = items.map { item in
-            // XenCenter's `Connection` is the UUID of the network.
+            // XenCenter's `Connection` is the UUID of the network. oVirt's `Address` is the PCI slot.
             let connection = item["Connection"] ?? ""
             let name = xenCenter != nil && UniqueIdentifier(loosely: connection) != nil ? item["ElementName"] : nil
             return DescribedInterface(
-                network: name ?? connection, identity: connection, address: item["Address"] ?? item["MACAddress"],
+                network: name ?? connection, identity: connection, address: item["MACAddress"] ?? item["Address"],
                 isConnected: ["AutomaticAllocation", "Linked", "IsPlugged"].allSatisfy { item[$0]?.lowercased() != "false" })
         }
         var adapters = VirtualBoxSection(of: system)?.interfaces ?? []

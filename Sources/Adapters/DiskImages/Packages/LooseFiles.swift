@@ -51,7 +51,7 @@ package struct LooseFiles: Sendable {
             guard links.merger == .qemu, !links.parentNames.isEmpty else { continue }
             throw file.refusal(
                 "is a snapshot, and depends on a parent file",
-                "Merge them with `qemu-img convert -O vmdk FILE merged.vmdk`, where FILE is the snapshot. Name the result in the descriptor."
+                "Merge them with `qemu-img convert -O vmdk FILE merged.vmdk`. FILE is the snapshot. Name the result in the descriptor."
             )
         }
         self.folder = folder
