@@ -182,6 +182,18 @@ struct ForeignPackageTests {
         #expect(await refused("two").contains("more.vhd is no part"))
     }
 
+    @Test(
+        "a split disk cannot use the same bytes again and again",
+        arguments: [
+            "sed -i /^RW/p a.vmdk",
+            #"printf '\002\000\000\000%.0s' $(seq 30000) | dd of=a-s001.vmdk bs=512 seek=2 conv=notrunc status=none"#,
+        ])
+    func refusesSharedGrains(change: String) throws {
+        try shell("qemu-img create -q -f vmdk -o subformat=twoGbMaxExtentSparse a.vmdk 33M; \(change)")
+
+        #expect(throws: VolumeError.self) { _ = try LooseFiles(at: workshop.path("a.vmdk")) }
+    }
+
     // MARK: XenServer
 
     private static func record(_ kind: String, _ reference: String, _ fields: [String: String]) -> String {

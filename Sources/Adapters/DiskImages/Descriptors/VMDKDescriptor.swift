@@ -32,6 +32,7 @@ enum VMDKDescriptor {
         let extents = lines.filter { line in ["RW ", "RDONLY ", "NOACCESS "].contains(where: line.hasPrefix) }
         guard (1...mostExtents).contains(extents.count) else { throw file.isIncomplete }
         var joined = JoinedBytes()
+        var sparseFiles: Set<String> = []
         for line in extents {
             // RW 41943040 VMFS "web-flat.vmdk" 0
             let parts = line.split(separator: "\"", omittingEmptySubsequences: false)
@@ -43,6 +44,7 @@ enum VMDKDescriptor {
             case "SPARSE":
                 guard parts.count == 3 else { throw file.isIncomplete }
                 guard let data = try folder.file(String(parts[1])) else { throw folder.lacks(String(parts[1])) }
+                guard sparseFiles.insert(data.name).inserted else { throw file.isIncomplete }
                 let extent = try SparseExtent(data, length: length)
                 try folder.spend(tables: extent.tables)
                 try extent.append(to: &joined)

@@ -42,14 +42,17 @@ struct SparseExtent: ByteSource {
     /// Adds the extent to its disk. Refuses a file that lacks some of its grains.
     func append(to disk: inout JoinedBytes) throws(VolumeError) {
         disk.use(ForeignBytes(self, name: file.name, isPacked: true))
+        // Grains that share their place would turn a tiny file into terabytes.
+        var room = file.length
         for start in stride(from: 0, to: length, by: Int(Self.span)) {
             let count = min(Self.span, length - start)
             let grains = try places(from: start, count: Int((count + Self.grainBytes - 1) / Self.grainBytes))
             var hasData = false
             for (index, place) in grains.enumerated() {
                 guard let place else { continue }
-                let rest = count - Int64(index) * Self.grainBytes
-                guard place + min(Self.grainBytes, rest) <= file.length else { throw file.isIncomplete }
+                let size = min(Self.grainBytes, count - Int64(index) * Self.grainBytes)
+                room -= size
+                guard room >= 0, place + size <= file.length else { throw file.isIncomplete }
                 hasData = true
             }
             if hasData { try disk.append(count, at: start) } else { try disk.appendZeros(count, of: file) }
@@ -63,7 +66,7 @@ struct SparseExtent: ByteSource {
             let here = offset + Int64(found.count)
             let within = here % Self.grainBytes
             let wanted = min(count - found.count, Int(Self.grainBytes - within))
-            if let place = try places(from: here, count: 1)[0] {
+            if let place = try places(from: here, count: 1).first ?? nil {
                 found += try file.bytes(at: place + within, count: wanted)
             } else {
                 found += [UInt8](repeating: 0, count: wanted)
@@ -72,17 +75,16 @@ struct SparseExtent: ByteSource {
         return found
     }
 
-    /// The places in the file of some grains of one table. Nil for zeros.
+    /// The places in the file of some grains of one table. Nil for zeros. Empty if all are zeros.
     private func places(from offset: Int64, count: Int) throws(VolumeError) -> [Int64?] {
-        guard let table = try entries(at: directory + offset / Self.span * 4, count: 1)[0] else {
-            return Array(repeating: nil, count: count)
-        }
+        guard let table = try entries(at: directory + offset / Self.span * 4, count: 1).first ?? nil else { return [] }
         let index = offset % Self.span / Self.grainBytes
         return try entries(at: table + index * 4, count: count)
     }
 
     private func entries(at offset: Int64, count: Int) throws(VolumeError) -> [Int64?] {
         let fields = Fields(bytes: try file.bytes(at: offset, count: count * 4), order: .little)
+        guard fields.bytes != [UInt8](repeating: 0, count: count * 4) else { return [] }
         return (0..<count).map { (index) -> Int64? in
             let sector = Int64(fields.number(at: index * 4, as: UInt32.self))
             return sector > 1 ? sector * 512 : nil
