@@ -597,7 +597,9 @@ struct AlertTests {
         #expect(!"\(settings) \(String(reflecting: PoolCommand.alerts(.configure(AlertSettingsChange(to: settings)))))".contains("secret"))
     }
 
-    @Test("a reason is one line that people can read", arguments: [" ", "\u{A0}\u{200B}", "a\n", "a\u{9B}", "a\u{2028}b", "a\u{202E}b"])
+    @Test(
+        "a reason is one line that people can read",
+        arguments: [" ", "\u{A0}\u{200B}\u{3164}", "a\n", "a\u{9B}", "a\u{2028}b", "a\u{202E}b"])
     func refusesReason(reason: String) throws {
         #expect(throws: Refused.self) { try AlertHandling.acknowledge(reason: reason).check() }
         #expect(throws: Refused.self) { try AlertHandling.mute(seconds: 750, reason: reason).check() }
