@@ -4,8 +4,8 @@ import PoolModel
 enum WarningWords {
     static let all: [Message: String] = [
         .addressNeedsGuest: """
-        Virtual machine {vm} has no cloud-init settings, so its guest does not learn its address. => Set {addresses:and} in the guest by \
-        hand.
+        Virtual machine {vm} has no cloud-init settings, so only DHCP can give the guest its address. => Without DHCP, set \
+        {addresses:and} in the guest by hand.
         """,
         .addressNeedsReboot: """
         Virtual machine {vm} runs, and must use {addresses:and} from now on. => Reboot the machine, so that its guest sets that[: `ovm \
