@@ -138,7 +138,7 @@ if wants cables; then
     machine far pvh ip=10.0.22.2/24 "vif = [\"bridge=back\"]"; starts far 2
     for name in near far; do booted $name; inside $name "wire listen >> /tmp/got 2>&1 &"; done'
   # reaches: unlike `pings`, it waits only briefly.
-  reaches() { inside near "ping -c1 -w3 10.0.22.2"; }
+  reaches() { inside near "ping -c1 -W3 10.0.22.2"; }
   step "an interface moves while its guest runs" 'fails reaches; pool vm nic set near 0 --network back; until_true $PATIENCE reaches'
   step "it stays unplugged in a migration" 'pool vm nic set near 0 --unplugged; until_true $PATIENCE "! reaches"
     migrates near 2; fails reaches; pool vm nic set near 0 --no-unplugged; until_true $PATIENCE reaches'
@@ -167,6 +167,9 @@ serves() {
 }
 # renews: both clients renew their leases, and none has to broadcast for that.
 renews() {
+  # udhcpc loses an answer that arrives before it has closed the socket of its request. With one CPU, Domain-0 is always that fast.
+  in_dom0 "-$(cat "$work/plain.server")" 'modprobe sch_netem; cd /sys/class/net
+    for device in ovmdh*; do tc qdisc replace dev $device root netem delay 500ms; done'
   inside plain 'cd /tmp; for n in eth0 eth1; do : > $n.leases; : > $n.log; kill -USR1 $(cat $n.pid); until grep ^renew $n.leases; do sleep 1; done; done'
   inside plain '! grep broadcasting /tmp/eth?.log'
 }
@@ -177,7 +180,8 @@ if wants dhcp; then
     pool vm nic set plain 0 --ip 10.0.20.71; pool vm nic set plain 1 --ip 10.8.0.71; starts plain 1; booted plain; serves 1'
   needs "it gets its addresses by DHCP" 'asks eth0 | grep -x "bound 10.0.20.71/24 10.0.20.1 plain 1500"
     asks eth1 | grep -x "bound 10.8.0.71/24 10.8.0.2 plain 1450"; renews'
-  step "it renews them after a migration" 'migrates plain 2; serves 2; renews | grep "renew 10.0.20.71/.*renew 10.8.0.71/"'
+  step "it renews them after a migration" 'migrates plain 2; serves 2; renews > "$work/leases"
+    grep "renew 10.0.20.71/.*renew 10.8.0.71/" "$work/leases"'
   step "the pool sees a reserved address in use" 'inside plain "busybox arping -U -c2 -I eth0 10.0.20.71"
     until_true $PATIENCE "pool vm show plain | grep \"seen 10.0.20.71\""'
   step "it renews them without an agent" 'kill_agent 2; renews; start_agent 2; until_true $PATIENCE "pool network check shop"'
