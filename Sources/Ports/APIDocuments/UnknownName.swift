@@ -43,6 +43,7 @@ package struct ListHint: Hashable, Sendable {
     package static let repositories = ListHint(command: ["storage", "ls"])
     package static let deletedVolumes = ListHint(command: ["disk", "ls", "--deleted"])
     package static let volumes = ListHint(command: ["disk", "ls"])
+    package static let packages = ListHint(command: ["disk", "ls", "--all"])
     package static let isoFiles = ListHint(command: ["iso", "ls"])
     package static let templates = ListHint(command: ["template", "ls"])
     package static let joinTokens = ListHint(command: ["pool", "token", "ls"])

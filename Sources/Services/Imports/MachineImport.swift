@@ -46,7 +46,7 @@ package struct MachineImport: Sendable {
     package let unplugged: [Int]
 
     package init(_ choices: ImportChoices, by caller: Caller, _ state: PoolView) throws(APIRefusal) {
-        let package = try state.volume(atPath: choices.wanted.package, noun: "uploaded file")
+        let package = try state.volume(atPath: choices.wanted.package, noun: "uploaded file", list: .packages)
         guard let contents = package.contents else { throw VolumeReading.withoutImages(package) }
         var names: [String] = []
         for machine in contents.machines where !names.contains(machine.name) { names.append(machine.name) }

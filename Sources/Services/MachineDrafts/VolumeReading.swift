@@ -134,7 +134,7 @@ package struct VolumeReading: Hashable, Sendable {
             let original = try state.volume(atPath: name)
             (origin, home) = (.copy(of: .numbered(original.id), size: wanted), original.repository)
         case .imported(let name, let member):
-            let package = try state.volume(atPath: name, noun: "uploaded file")
+            let package = try state.volume(atPath: name, noun: "uploaded file", list: .packages)
             let image = try Self.member(member, of: package)
             try Self.check(image, isRaw: isRaw)
             (origin, size) = (.imported(from: .numbered(package.id), member: image.name), image.size)

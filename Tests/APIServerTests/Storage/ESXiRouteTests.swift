@@ -71,10 +71,12 @@ struct ESXiRouteTests {
         let redirected = try await scene.send("POST", "/v1/esxi/copies", body)
         let passed = try await scene.send("POST", "/v1/esxi/copies", body, headers: ["cookie": "__Host-ovm-session=admin-secret"])
         let foreign = try await scene.send("POST", "/v1/esxi/copies", body.replacing(#""erp""#, with: #""crm""#))
+        let gone = try await scene.send("POST", "/v1/esxi/copies", body.replacing(name, with: "gone"))
 
         #expect(redirected.status == 307 && redirected.headers["Location"]?.hasSuffix("/v1/esxi/copies") == true)
         #expect(passed.text == "beta" && passed.headers["Set-Cookie"] == nil)
         #expect(foreign.status == 409)
+        #expect(gone.text.contains("ovm disk ls --all"))
     }
 
     @Test("a command in an error is only for the command line")

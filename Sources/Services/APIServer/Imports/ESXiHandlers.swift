@@ -106,7 +106,7 @@ struct ESXiHandlers: Handlers {
         let caller = try await callers.caller(of: request)
         let prefix = Self.prefix(of: wanted.machine, login, caller)
         let read = try await reads.look(request, .linearizable) { (state, context) throws(APIRefusal) -> Step in
-            let volume = try state.volume(atPath: wanted.package, noun: "uploaded file")
+            let volume = try state.volume(atPath: wanted.package, noun: "uploaded file", list: .packages)
             guard wanted.package.hasPrefix(prefix), volume.kind == .package, caller.owns(volume) else {
                 throw Self.refusal(
                     "The file \"\(volume.name)\" is not your copy of this machine. Rename it, then import the machine again.")
