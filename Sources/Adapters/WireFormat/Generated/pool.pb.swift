@@ -4845,6 +4845,8 @@ nonisolated struct WirePackagedInterface: Sendable {
   /// Clears the value of `address`. Subsequent reads from it will return its default value.
   mutating func clearAddress() {self._address = nil}
 
+  var isUnplugged: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -20118,7 +20120,7 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WirePackagedInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackagedInterface"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}address\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}address\0\u{3}is_unplugged\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -20128,6 +20130,7 @@ nonisolated extension WirePackagedInterface: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.network) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self._address) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isUnplugged) }()
       default: break
       }
     }
@@ -20144,12 +20147,16 @@ nonisolated extension WirePackagedInterface: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._address {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
     } }()
+    if self.isUnplugged != false {
+      try visitor.visitSingularBoolField(value: self.isUnplugged, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePackagedInterface, rhs: WirePackagedInterface) -> Bool {
     if lhs.network != rhs.network {return false}
     if lhs._address != rhs._address {return false}
+    if lhs.isUnplugged != rhs.isUnplugged {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
