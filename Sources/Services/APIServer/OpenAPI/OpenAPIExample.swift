@@ -124,6 +124,7 @@ enum OpenAPIExample {
         "Network.name": "shop", "findings": "Frames do not travel between alpha and any other server.",
         "ESXiHost.host": "esx1.example.org", "ESXiLogin.host": "esx1.example.org", "ESXiLogin.user": "root",
         "ImportMachine.package": "erp.ova",
+        "fingerprint": "5e0c7a91d3b24f68a1c9e07b3d5f2a846c1e9b70f4d28a35b6e1c0947d3f8a52",
         "slots": "auto", "slotsPath": "/OVS/.ovm-leases",
         "mailTo": "ops@example.org", "mailFrom": "ovm@example.org", "mailServer": "smtp://mail.example.org:587", "mailUser": "ovm",
         "webhook": "https://chat.example.org/hooks/secret", "proxy": "http://proxy.example.org:3128", "Alert.subject": "server/2",
