@@ -87,7 +87,7 @@ export const actionColumn = (blockedReason) => ({
         tabindex=${tabindex}
         aria-label=${`Open the ${kind}`}
         title=${`Open the ${kind} of ${machine.name}`}>
-        <${Icon} name=${kind} />
+        ${hasConsole(machine) && html`<${Icon} name=${kind} />`}
       </a>
     `;
   },
