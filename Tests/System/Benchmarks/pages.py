@@ -15,7 +15,7 @@ import bench  # noqa: E402
 from conftest import Screen, eventually, launch  # noqa: E402
 from playwright.sync_api import sync_playwright  # noqa: E402
 from test_screens import FOLLOW  # noqa: E402
-from test_speed import MEASURE, STEPS  # noqa: E402
+from test_speed import MEASURE, STEPS, TIMEOUT  # noqa: E402
 
 # Each client waits for its answer. A few of them would not keep the rate while the browser uses the processors.
 CHANGERS = 10
@@ -119,10 +119,10 @@ def measure(pool, options):
         total = shown()
         for _ in range(options.repeats):
             for name, (act, test) in STEPS.items():
-                times[name].append(page.evaluate(MEASURE, {"act": act, "test": test.replace("10,000", total)}))
+                times[name].append(page.evaluate(MEASURE, {"act": act, "test": test.replace("10,000", total), "limit": TIMEOUT}))
         for steps in [*(other_screens(page, turn) for turn in range(options.repeats)), moments(page, pool, options.repeats)]:
             for name, act, test in steps:
-                times.setdefault(name, []).append(page.evaluate(MEASURE, {"act": act, "test": test}))
+                times.setdefault(name, []).append(page.evaluate(MEASURE, {"act": act, "test": test, "limit": TIMEOUT}))
         browser.close()
         return {name: {"median": round(statistics.median(found), 1), "worst": round(max(found), 1)} for name, found in times.items()}
 
