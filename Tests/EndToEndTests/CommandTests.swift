@@ -136,7 +136,9 @@ struct CommandTests {
         #expect(early.status == 2 && early.errors.contains("Write `ovm vm ls --pool \(SharedPool.file)`."), "\(early.errors)")
         #expect(tagged == "worded now has the tag \"team=night\".\n")
         #expect(bare.status == 2 && bare.errors.contains("ovm vm tag set worded team VALUE"), "\(bare.errors)")
-        #expect(try output("pool diff 3") == output("pool diff 3.."))
+        // Both end at the present, and the pool itself may write an entry between them, for example an alert.
+        let isSame = try (1...3).contains { _ in try output("pool diff 3") == output("pool diff 3..") }
+        #expect(isSame)
     }
 
     @Test("the automatic start is set at the creation or later; a wrong value is refused with the right ones")
