@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Networks and the filters of guests on two emulated servers.
 #
-#   networks.sh PROGRAM [PART...]     the parts are filter, cables, dhcp and hvm; all by default
+#   networks.sh PROGRAM [PART...]     the parts are filter, dhcp, cables and hvm; all by default
 #
 # Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
 #
 # `shop` is a VLAN, and `db` a private network. The guests `one` and `two` have eth0 in shop and eth1 in db. They record each marked frame
 # that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="filter cables dhcp hvm"
+parts=${*:2} all_parts="filter dhcp cables hvm"
 servers="1 2"
 export TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
@@ -132,30 +132,6 @@ if wants filter; then
     pool network delete open; pool network delete db'
 fi
 
-if wants cables; then
-  needs "a guest starts in each of two VLANs" 'pool network create back --vlan 22; ready back 2
-    machine near pvh ip=10.0.22.1/24 "vif = [\"bridge=shop\"]"; pool vm nic set near 0 --own-address; starts near 1
-    machine far pvh ip=10.0.22.2/24 "vif = [\"bridge=back\"]"; starts far 2
-    for name in near far; do booted $name; inside $name "wire listen >> /tmp/got 2>&1 &"; done'
-  # reaches: unlike `pings`, it waits only briefly.
-  reaches() { inside near "ping -c1 -W3 10.0.22.2"; }
-  step "an interface moves while its guest runs" 'fails reaches; pool vm nic set near 0 --network back; until_true $PATIENCE reaches'
-  step "it stays unplugged in a migration" 'pool vm nic set near 0 --unplugged; until_true $PATIENCE "! reaches"
-    migrates near 2; fails reaches; pool vm nic set near 0 --no-unplugged; until_true $PATIENCE reaches'
-  # crosses FROM COMMAND TO: a new honest frame arrives.
-  crosses() {
-    inside "$3" ": > /tmp/got"
-    until_true $PATIENCE "inside $1 '$2'; [ \$(got $3 honest) -gt 0 ]"
-    [ "$(got "$3" forged)" = 0 ]
-  }
-  step "it carries a VLAN, with its filter" 'pool vm nic set near 0 --network shop; pool vm nic set near 0 --vlans back
-    crosses near "wire tag 22" far; crosses far "wire greet eth0" near; fails reaches'
-  step "the VLAN follows a migration" 'migrates near 1; crosses near "wire tag 22" far; crosses far "wire greet eth0" near'
-  step "the guests and the VLAN are removed" 'pool vm stop near far --force --yes; pool vm delete far --yes
-    refuses near network delete back
-    pool vm delete near --yes; pool network delete back'
-fi
-
 # asks DEVICE: starts a DHCP client in the guest `plain`, and prints its lease.
 asks() {
   inside plain "ip link set $1 up; busybox udhcpc -f -t 99 -i $1 -s /usr/bin/lease -p /tmp/$1.pid -O mtu -O staticroutes >> /tmp/$1.log 2>&1 &"
@@ -188,6 +164,30 @@ if wants dhcp; then
   step "dnsmasq comes back after a kill" 'in_dom0 -2 "old=\$(cat /sys/class/net/ovmdh*/ifindex); kill -KILL \$(pidof dnsmasq)
       for index in \$old; do until_true $PATIENCE \"! grep -qsx \$index /sys/class/net/*/ifindex\"; done"; serves 2; renews'
   step "the guest is removed" 'pool vm stop plain --force; pool vm delete plain --yes; pool network delete inner'
+fi
+
+if wants cables; then
+  needs "a guest starts in each of two VLANs" 'pool network create back --vlan 22; ready back 2
+    machine near pvh ip=10.0.22.1/24 "vif = [\"bridge=shop\"]"; pool vm nic set near 0 --own-address; starts near 1
+    machine far pvh ip=10.0.22.2/24 "vif = [\"bridge=back\"]"; starts far 2
+    for name in near far; do booted $name; inside $name "wire listen >> /tmp/got 2>&1 &"; done'
+  # reaches: unlike `pings`, it waits only briefly.
+  reaches() { inside near "ping -c1 -W3 10.0.22.2"; }
+  step "an interface moves while its guest runs" 'fails reaches; pool vm nic set near 0 --network back; until_true $PATIENCE reaches'
+  step "it stays unplugged in a migration" 'pool vm nic set near 0 --unplugged; until_true $PATIENCE "! reaches"
+    migrates near 2; fails reaches; pool vm nic set near 0 --no-unplugged; until_true $PATIENCE reaches'
+  # crosses FROM COMMAND TO: a new honest frame arrives.
+  crosses() {
+    inside "$3" ": > /tmp/got"
+    until_true $PATIENCE "inside $1 '$2'; [ \$(got $3 honest) -gt 0 ]"
+    [ "$(got "$3" forged)" = 0 ]
+  }
+  step "it carries a VLAN, with its filter" 'pool vm nic set near 0 --network shop; pool vm nic set near 0 --vlans back
+    crosses near "wire tag 22" far; crosses far "wire greet eth0" near; fails reaches'
+  step "the VLAN follows a migration" 'migrates near 1; crosses near "wire tag 22" far; crosses far "wire greet eth0" near'
+  step "the guests and the VLAN are removed" 'pool vm stop near far --force --yes; pool vm delete far --yes
+    refuses near network delete back
+    pool vm delete near --yes; pool network delete back'
 fi
 
 if wants hvm; then
