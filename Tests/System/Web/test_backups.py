@@ -208,6 +208,7 @@ def test_a_new_user_needs_no_shell(browser, small_pool, tmp_path):
     page.get_by_role("button", name="Upload").click()
     for network in ("VM Network", "Backup"):
         page.get_by_label(f'Network for "{network}"').select_option("office")
+    page.get_by_label('Leave out "serial0"').check()
     page.get_by_label("Name", exact=True).fill("ledger")
     expect(page.locator(".card", has=page.locator(".facts"))).to_contain_text("ledger", timeout=SLOW)
     page.locator("footer").get_by_role("button", name="Import").click()
