@@ -111,6 +111,8 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
     assert (saved["requirements"]["memoryMiB"], saved["requirements"]["virtualCPUs"]) == (256, 2)
     assert (saved["tags"], saved["startOrder"]) == ({"team/stage": "test"}, 2)
 
+    # The overview shows the guest's screen. noVNC logs an error if the reboot comes while it connects.
+    page.get_by_role("tab", name="Configuration").click()
     notice.get_by_role("button", name="Reboot now").click()
     page.get_by_role("dialog").get_by_role("button", name="Reboot").click()
     expect(notice).to_have_count(0)
@@ -118,7 +120,8 @@ def test_a_change_waits_for_the_next_start(tab, pool, machines):
     needs = shown(pool, "vm", "show", "grow01")["requirements"]
     assert (needs["memoryMiB"], needs["virtualCPUs"]) == (512, 2)
 
-    page.get_by_role("tab", name="Configuration").click()
+    # The page may still have the version from before the reboot, and the pool refuses a text for that one.
+    page.reload()
     page.get_by_role("button", name="Edit", exact=True).click()
     text = page.get_by_role("textbox", name="vm.cfg")
     text.fill(text.input_value() + 'boot = "n"\n')
