@@ -172,7 +172,7 @@ function MuteDialog({ alert, onClose }) {
  * @param {API.Alert} alert
  */
 function piecesOf({ message, machines, object }) {
-  const texts = message.split(/([\w-]+(?:\.+[\w-]+)*)/);
+  const texts = message.split(/(`[^`]+`|[\w-]+(?:\.+[\w-]+)*)/);
   const root = object ? texts.indexOf(object.name) : -1;
   return texts.map((text, place) => ({ text, isMachine: place !== root && object?.kind !== "machine" && machines.includes(text) }));
 }
