@@ -93,6 +93,51 @@ protocol StorageEngine: Sendable {
 
     /// Refuses work if `bytes` more would leave too little space for running machines.
     func requireSpace(for bytes: Int64) throws(StorageStop)
+
+    /// Gives a volume its device at its path, with its present size. `open` and the drafts do that by themselves.
+    func activate(_ file: String, for use: VolumeUse) throws(StorageStop)
+
+    /// Removes the device of a volume or a draft. It may be missing. A device that is open stays.
+    func deactivate(_ file: String) throws(StorageStop)
+
+    /// The volumes and drafts that have a device on this server. It asks only the kernel.
+    func activeFiles() throws(StorageStop) -> [String]
+
+    /// See `VolumePort.probe`.
+    func probe() throws(StorageStop)
+
+    /// Like `delete`, for a volume that is purged next. So it needs no room in the bin.
+    func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool
+
+    /// Fixes the content of a clone. A guest waits meanwhile. `discard` removes what it leaves.
+    ///
+    /// - Returns: false if the storage cannot clone now.
+    func beginClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) -> Bool
+
+    /// Completes the draft of `beginClone`, while the guest runs again.
+    func finishClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop)
+
+    /// Prepares an image of one moment. Nil if the storage cannot keep one by itself.
+    func stillDisk(of volume: VolumePlace, _ request: StillRequest) throws(StorageStop) -> (any StillDisk)?
+
+    /// Deletes the images that this server has made, unless their token is in use.
+    func tidyCaptures(deltas: ThinDelta?, isInUse: (String) -> Bool) throws(StorageStop)
+}
+
+// Most storage has its volumes always at their paths, and clones in one step.
+extension StorageEngine {
+    func activate(_ file: String, for use: VolumeUse) throws(StorageStop) {}
+    func deactivate(_ file: String) throws(StorageStop) {}
+    func activeFiles() throws(StorageStop) -> [String] { [] }
+
+    func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool { try delete(volume, as: attempt) }
+
+    func beginClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        try makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes, sharing: clone.original.file).isShared
+    }
+
+    func finishClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) {}
+    func tidyCaptures(deltas: ThinDelta?, isInUse: (String) -> Bool) throws(StorageStop) {}
 }
 
 extension Mebibytes {
@@ -110,6 +155,9 @@ struct VolumeDraft: Sendable {
 
 /// Storage that keeps files of any kind and length, such as uploads. Thin pools have disks only.
 protocol FileEngine: StorageEngine {
+    /// Opens the folder of a file, and makes it if it is missing.
+    func folder(of file: String) throws(StorageStop) -> (folder: OpenFolder, name: String)
+
     /// Opens the draft of an upload, and takes over the bytes that an earlier attempt has received.
     func resumeUpload(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> UploadStart
 

@@ -42,12 +42,14 @@ package final class VolumeStorage: VolumePort {
     private let binSizes = BinSizes()
     let guests: GuestDevices?
     let moments: Moments
+    let san: any StorageDriver
+    let ceph: any StorageDriver
     /// Starts of machines wait for these threads, so no copy may use them up.
     private let resolvers = StorageThreads()
 
     package init(
         pool: PoolID, images: any ImageWork, settings: VolumeStorageSettings = VolumeStorageSettings(),
-        backups: (any BackupStorePort)? = nil
+        backups: (any BackupStorePort)? = nil, locks: (any RepositoryLockPort)? = nil
     ) {
         self.backups = backups
         self.pool = pool
@@ -56,12 +58,16 @@ package final class VolumeStorage: VolumePort {
         pace = CopyPace(bytesPerSecond: settings.copyBytesPerSecond)
         guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system) }
         moments = Moments(settings, guests: guests)
+        san = SANDriver(pool: pool, settings: settings, locks: locks)
+        ceph = CephDriver(pool: pool, settings: settings)
     }
 
     func engine(for place: RepositoryPlace) -> any StorageEngine {
         switch place.kind {
         case .folder: FolderEngine(place: place, pool: pool, settings: settings, trials: trials, binSizes: binSizes)
         case .thinPool: ThinPoolEngine(place: place, pool: pool, settings: settings)
+        case .san: san.engine(for: place)
+        case .ceph: ceph.engine(for: place)
         }
     }
 
@@ -181,9 +187,9 @@ package final class VolumeStorage: VolumePort {
     }
 
     package func probe(_ place: RepositoryPlace) async throws(VolumeError) {
-        guard let engine = engine(for: place) as? FolderEngine else { return }
+        let engine = engine(for: place)
         do throws(StorageStop) {
-            try await resolvers.ask(within: Self.listTime) { () throws(StorageStop) in try FolderProbe.run(in: try engine.openRoot()) }
+            try await resolvers.ask(within: Self.listTime) { () throws(StorageStop) in try engine.probe() }
         } catch { throw error.failure }
     }
 

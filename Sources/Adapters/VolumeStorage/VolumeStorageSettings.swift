@@ -18,6 +18,10 @@ package struct VolumeStorageSettings: Sendable {
     package var downloadTime: Duration = .seconds(24 * 3_600)
     /// Whether a download may come from this server itself. Its local services trust everybody who reaches them.
     package var allowsLocalDownloads = false
+    /// This server. Its captures on shared storage have this number in their names.
+    package var server = ServerID(1)
+    /// A private folder that a reboot empties, for keys and lock files.
+    package var runFolder = "/run/ovm-storage"
     package var curl = "/usr/bin/curl"
     package var modprobe = "/sbin/modprobe"
     package var nbdClient = "/sbin/nbd-client"

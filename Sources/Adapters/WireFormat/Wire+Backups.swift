@@ -80,6 +80,7 @@ extension WireBackupTargetDefinition {
         accessKey = access.accessKeyID
         secretAccessKey = access.secretAccessKey
         region = access.region
+        if let known = access.source { source = WireStorageSource(known) }
         authority = access.authority
         privateKey = access.privateKey
         hostKeys = access.hostKeys
@@ -93,6 +94,7 @@ extension WireBackupTargetDefinition {
         access.accessKeyID = accessKey
         access.secretAccessKey = secretAccessKey
         access.region = region
+        if hasSource { access.source = try source.model() }
         access.authority = authority
         access.privateKey = privateKey
         access.hostKeys = hostKeys

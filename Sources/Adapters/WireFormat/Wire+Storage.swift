@@ -86,13 +86,16 @@ extension WireAddRepository {
         name = definition.name.text
         place = WireRepositoryPlace(definition.place)
         takesOver = definition.takesOver
+        if let known = definition.source { source = WireStorageSource(known) }
         if let reference = definition.server { server = WireField.text(reference) }
     }
 
     func model() throws(WireError) -> RepositoryDefinition {
-        RepositoryDefinition(
+        var definition = RepositoryDefinition(
             name: try WireField.repositoryName(name), place: try place.model(), server: hasServer ? try WireField.member(server) : nil,
             takesOver: takesOver)
+        if hasSource { definition.source = try source.model() }
+        return definition
     }
 }
 

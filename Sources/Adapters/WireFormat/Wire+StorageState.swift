@@ -52,6 +52,11 @@ extension WireRepositoryState {
         if let task = repository.job { job = task.number }
         changedAt = repository.changedAt.number
         overcommitPercent = Int64(repository.overcommitPercent)
+        if let known = repository.source { source = WireStorageSource(known) }
+        if let held = repository.lock {
+            lock.server = held.server.number
+            lock.takenAt = held.takenAt.number
+        }
     }
 
     func model() throws(WireError) -> Repository {
@@ -59,6 +64,8 @@ extension WireRepositoryState {
             id: RepositoryID(id), name: try WireField.repositoryName(name), place: try place.model(), job: hasJob ? TaskID(job) : nil,
             changedAt: LogIndex(changedAt))
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
+        if hasSource { repository.source = try source.model() }
+        if hasLock { repository.lock = RepositoryLock(server: ServerID(lock.server), takenAt: LogIndex(lock.takenAt)) }
         return repository
     }
 }

@@ -121,6 +121,8 @@ extension WireFacts {
         if let time = facts.slowWriteTime { slowWriteMilliseconds = time.wholeNanoseconds / 1_000_000 }
         repositories = facts.repositories.map { WireRepositorySighting($0) }
         networkFaults = facts.networkFaults.map { fault in .with { ($0.network, $0.cause) = (fault.network.text, fault.cause) } }
+        initiator = facts.connections.initiator
+        connections = facts.connections.reports.map { WireConnectionReport($0) }
         failedChecks = facts.failedChecks.codes
         failedRepositories = facts.failedChecks.repositories.map { WireUuid($0) }
         silentRepositories = facts.failedChecks.silent.map { WireUuid($0) }
@@ -128,7 +130,8 @@ extension WireFacts {
 
     func model() throws(WireError) -> PoolModel.ServerFacts {
         guard cards.count <= 256, bridges.count <= 1_024, storageRoots.count <= 256, domainTypes.count <= 16,
-            repositories.count <= PoolLimits.repositories, networkFaults.count <= NetworkLimits.networks
+            repositories.count <= PoolLimits.repositories, networkFaults.count <= NetworkLimits.networks,
+            connections.count <= PoolLimits.repositories + BackupLimits.targets
         else {
             throw .outOfRange("facts")
         }
@@ -156,6 +159,7 @@ extension WireFacts {
         if hasSlowWriteMilliseconds {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))
         }
+        facts.connections = ConnectionFacts(initiator: initiator, reports: connections.map(\.model))
         let faults = try networkFaults.converted { (wire) throws(WireError) in
             NetworkFault(network: try WireField.networkName(wire.network), cause: wire.cause)
         }

@@ -16,7 +16,7 @@ extension BackupTargetDefinition {
     package func warnings(beside repositories: [Repository]) -> [Message] {
         guard let folder else { return [] }
         let around = repositories.filter { repository in
-            repository.place.kind == .folder
+            repository.place.kind.hasFiles
                 && [access.address, folder.path].contains { StoragePath.isAt($0, orBelow: repository.place.location) }
         }
         var warnings = around.map { Message.backupTargetInRepository(repository: $0.name) }

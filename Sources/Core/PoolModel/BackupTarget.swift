@@ -64,6 +64,8 @@ package struct BackupAccess: Hashable, Sendable, CustomStringConvertible, Custom
     package var privateKey = ""
     /// For SFTP: the accepted keys of the server, as `hostKeys(of:)` returns them. No other key is accepted.
     package var hostKeys: [String] = []
+    /// For NFS and SMB: what each agent mounts at the folder `address`.
+    package var source: StorageSource?
     package var compresses = true
     /// The limit for backups and checks in Mbit/s, within `BackupLimits.bandwidths`. 0 for none.
     package var bandwidth = 0
@@ -154,6 +156,7 @@ extension BackupAccess {
         shown.accessKeyID = ""
         shown.secretAccessKey = ""
         shown.privateKey = ""
+        shown.source = source?.withoutSecret
         return shown
     }
 

@@ -28,12 +28,35 @@ package enum RepositoryKind: String, Hashable, Sendable, CaseIterable {
     case folder
     /// A thin pool of LVM.
     case thinPool = "thin-pool"
+    /// A LUN of a SAN, with a thick logical volume for each disk.
+    case san
+    /// A pool of a Ceph cluster, with an RBD image for each disk.
+    case ceph
+
+    /// Whether its volumes are files of any length, below its location. Otherwise they are block devices.
+    package var hasFiles: Bool { self == .folder }
+    /// Whether several servers can use it at once. Only such storage serves high availability.
+    package var isShareable: Bool { self != .thinPool }
+    /// Whether a volume has a device only on a server that has activated it.
+    package var needsActivation: Bool { self == .san || self == .ceph }
+    /// Whether a server needs the `RepositoryLock` to change the list of its volumes.
+    package var needsLock: Bool { self == .san }
+    /// Whether each volume takes its full size at once.
+    package var isThick: Bool { self == .san }
+
+    /// The size that a new volume really gets. LVM rounds up to its extents.
+    package func allocation(for size: Mebibytes) -> Mebibytes {
+        switch self {
+        case .folder, .ceph: size
+        case .thinPool, .san: Mebibytes((size.count + 3) / 4 * 4)
+        }
+    }
 }
 
 /// The place of a repository, as a server finds it.
 package struct RepositoryPlace: Hashable, Sendable {
     package let kind: RepositoryKind
-    /// The absolute path of a folder, or `GROUP/POOL` of a thin pool. It is the same on all servers.
+    /// The absolute path of a folder, `GROUP/POOL` of a thin pool, the WWID of a LUN, or `FSID/POOL` of Ceph. It is the same on all servers.
     package let location: String
     /// The repository carries this identifier itself: in a marker file, or as a tag of the volume group. So two folders with the same path
     /// are not taken for one.
@@ -52,6 +75,7 @@ package struct RepositoryPlace: Hashable, Sendable {
         switch kind {
         case .folder: location == "/" ? "/\(file)" : "\(location)/\(file)"
         case .thinPool: "/dev/\(location.prefix { $0 != "/" })/\(file)"
+        case .san, .ceph: "/dev/ovm/\(location)/\(file)"
         }
     }
 }
@@ -66,6 +90,11 @@ package struct Repository: Hashable, Sendable {
     package var changedAt: LogIndex
     /// The limit for the sizes of all its volumes together, in percent of its capacity.
     package var overcommitPercent = PoolLimits.usualOvercommitPercent
+    /// Nil if the operator attaches the storage.
+    package var source: StorageSource?
+    package var lock: RepositoryLock?
+
+    package var connection: StorageConnection? { source.map { StorageConnection(location: place.location, source: $0) } }
 
     package init(id: RepositoryID, name: RepositoryName, place: RepositoryPlace, job: TaskID? = nil, changedAt: LogIndex? = nil) {
         self.id = id
@@ -85,6 +114,8 @@ package struct RepositoryDefinition: Hashable, Sendable {
     package let server: MemberReference?
     /// Whether the storage is taken away from the pool that owns it.
     package let takesOver: Bool
+    /// Nil if the operator attaches the storage.
+    package var source: StorageSource?
 
     package init(name: RepositoryName, place: RepositoryPlace, server: MemberReference? = nil, takesOver: Bool = false) {
         self.takesOver = takesOver
@@ -111,5 +142,17 @@ package struct RepositorySighting: Hashable, Sendable {
         self.capacity = capacity
         self.free = free
         self.canClone = canClone
+    }
+}
+
+/// The right of one server to change the metadata of a repository. No time limit ends it.
+package struct RepositoryLock: Hashable, Sendable {
+    package var server: ServerID
+    /// A release names this index, so a late one does not end a newer lock.
+    package var takenAt: LogIndex
+
+    package init(server: ServerID, takenAt: LogIndex) {
+        self.server = server
+        self.takenAt = takenAt
     }
 }

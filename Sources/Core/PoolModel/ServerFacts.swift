@@ -104,6 +104,7 @@ package struct ServerFacts: Hashable, Sendable {
     /// The repositories of the pool that the server sees, sorted by identity.
     package var repositories: [RepositorySighting]
     package var failedChecks: FailedChecks
+    package var connections = ConnectionFacts()
 
     package init(
         totalMemory: Mebibytes, reservedMemory: Mebibytes, processors: Int, cards: [NetworkInterfaceCard], bridges: [NetworkBridge],
@@ -130,7 +131,7 @@ package struct ServerFacts: Hashable, Sendable {
         let bridges = bridges.reduce(0) { sum, bridge in
             sum + bridge.cards.reduce(bridge.name.utf8.count + perItem) { $0 + $1.utf8.count + perItem }
         }
-        let roots = storageRoots.reduce(0) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
+        let roots = storageRoots.reduce(connections.listedBytes) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
         return cards + bridges + roots + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
             + (repositories.count * 2 + failedChecks.listedRepositories) * perItem
             + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }

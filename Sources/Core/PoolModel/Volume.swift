@@ -37,7 +37,7 @@ package enum VolumeKind: String, Hashable, Sendable, CaseIterable {
 
     /// The path of a new volume within its repository.
     package func file(named name: VolumeName, in kind: RepositoryKind) -> String {
-        guard kind == .folder else { return name.text }
+        guard kind.hasFiles else { return name.text }
         return switch self {
         case .disk: "disks/\(name).img"
         case .templateDisk: "templates/\(name).img"

@@ -1,7 +1,13 @@
 package import PoolModel
 
 /// The storage of this server that has the disks of virtual machines.
-package protocol VolumePort: Sendable {
+package protocol VolumePort: StorageConnectionPort {
+    /// Gives a volume its device on this server, if its kind needs that. It can be repeated.
+    func activate(_ volume: VolumePlace, for use: VolumeUse) async throws(VolumeError)
+
+    /// Names the paths of all volumes that this server needs. Other devices go away once nothing has them open. Returns at once.
+    func keepActive(_ paths: Set<String>, in places: [RepositoryPlace])
+
     /// Returns those repositories that this server sees now, by identity. The call ends within a few seconds, also if a file server does
     /// not answer.
     func sightings(of places: [RepositoryPlace]) async -> [RepositorySighting]
@@ -54,7 +60,7 @@ package protocol VolumePort: Sendable {
     /// Writes descriptions to the disk. A nil text deletes one. Names have only `[a-z0-9.-]`.
     func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError)
 
-    /// Writes a block to a folder repository, and reads it back past this server's cache. Storage that is stalled may still hold the
+    /// Writes a block to a repository, and reads it back past this server's cache. Storage that is stalled may still hold the
     /// writes of a fenced server.
     ///
     /// - Throws: an error if the storage does not answer within a minute, or answers wrongly.
@@ -69,6 +75,10 @@ package protocol VolumePort: Sendable {
 // Storage that only tests use needs none of these.
 extension VolumePort {
     package func keepUploads() {}
+
+    package func activate(_ volume: VolumePlace, for use: VolumeUse) async throws(VolumeError) {}
+
+    package func keepActive(_ paths: Set<String>, in places: [RepositoryPlace]) {}
 
     package func read(_ count: Int, at offset: Int64, of file: VolumePlace) async throws(VolumeError) -> [UInt8] {
         throw VolumeError(.other, "This server does not manage storage. Use another server.")
@@ -90,6 +100,15 @@ extension VolumePort {
 
     package func texts(of files: [String], in place: RepositoryPlace) async throws(VolumeError) -> [String: String] { [:] }
     package func missing(among files: [String], in place: RepositoryPlace) async -> Set<String> { [] }
+}
+
+/// The purpose for which a server activates a volume.
+package enum VolumeUse: Hashable, Sendable {
+    /// This server becomes the only writer. Storage that can bar former writers does that first.
+    case start
+    /// This server will write, and another one may still do so: the source of a migration, or a guest that shares the disk.
+    case migrationTarget
+    case read
 }
 
 /// The content of a repository that the pool did not make.

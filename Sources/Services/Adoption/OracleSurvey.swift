@@ -31,7 +31,7 @@ package struct OracleSurvey: Sendable {
     package func others(seenBy server: ServerID, _ state: PoolView, _ volumes: any VolumePort) async throws(VolumeError) -> [OracleSurvey] {
         guard OracleStore.isFound(in: files) else { return [] }
         var others: [OracleSurvey] = []
-        for other in state.repositories where other.id != repository.id && other.place.kind == .folder {
+        for other in state.repositories where other.id != repository.id && other.place.kind.hasFiles {
             // A server reports a new repository only after some seconds, so it also tries those that it has not reported.
             do throws(VolumeError) {
                 let texts = try await volumes.texts(of: [OracleRepository.identityFile], in: other.place)

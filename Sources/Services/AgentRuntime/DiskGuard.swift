@@ -58,8 +58,10 @@ struct DiskGuard: Sendable {
         else { return }
         let written = specification.requirements.disks.filter(\.access.isWritten).map(\.path)
         for place in state.repositories.values.map(\.place)
-        where place.kind == .folder && state.servers[server]?.sees(place.identity) == true {
-            if written.contains(where: { StoragePath.isBelow($0, place.location) }) { try await volumes.probe(place) }
+        where place.kind.isShareable && state.servers[server]?.sees(place.identity) == true {
+            if written.contains(where: { StoragePath.isBelow($0, StoragePath.normalized(place.path(of: ""))) }) {
+                try await volumes.probe(place)
+            }
         }
     }
 
@@ -76,11 +78,11 @@ struct DiskGuard: Sendable {
     /// Refuses a link or a device that leads out of a repository, or that stands in the place of a volume. Anybody who can write to the
     /// storage can make one, and Xen would open its target as root.
     private func requirePlainFiles(_ targets: [String: DiskTarget], _ state: PoolState) throws(VolumeError) {
-        let folders = state.repositories.values.map(\.place).filter { $0.kind == .folder }
+        let folders = state.repositories.values.map(\.place).filter { $0.kind.hasFiles }
         for (path, target) in targets.sorted(by: { $0.key < $1.key }) {
             let isPlain: Bool
             if let volume = state.volumes.at(path), let place = state.repositories[volume.repository]?.place {
-                isPlain = place.kind != .folder || target.repository == place.identity && target.file == volume.file
+                isPlain = !place.kind.hasFiles || target.repository == place.identity && target.file == volume.file
             } else {
                 let homes = folders.filter { StoragePath.isBelow(path, $0.location) && state.servers[server]?.sees($0.identity) == true }
                 isPlain = homes.isEmpty || folders.contains { $0.identity == target.repository }
@@ -104,10 +106,10 @@ struct DiskGuard: Sendable {
         let written = disks.filter(\.access.isWritten).map(\.path)
         var lost = written.first { targets[$0]?.isOfOtherPool == true }
         let places = written.map { state.volumes.at($0).flatMap { state.repositories[$0.repository]?.place } }
-        let thin = Set(places.compactMap { $0 }.filter { $0.kind == .thinPool })
-        if lost == nil, !thin.isEmpty {
-            let seen = await volumes.sightings(of: Array(thin)).map(\.identity)
-            lost = zip(written, places).first { $1.map { thin.contains($0) && !seen.contains($0.identity) } == true }?.0
+        let blocks = Set(places.compactMap { $0 }.filter { !$0.kind.hasFiles })
+        if lost == nil, !blocks.isEmpty {
+            let seen = await volumes.sightings(of: Array(blocks)).map(\.identity)
+            lost = zip(written, places).first { $1.map { blocks.contains($0) && !seen.contains($0.identity) } == true }?.0
         }
         guard let lost else { return }
         throw VolumeError(.other, "The repository of \(lost) belongs to another pool, or does not answer. Check it with `ovm storage ls`.")
@@ -195,12 +197,13 @@ struct DiskGuard: Sendable {
         let (hasDevices, hasOtherNames) = (targets.contains { $0.file == nil }, targets.contains(where: \.hasOtherNames))
         let names = Set(targets.filter { $0.repository == nil }.compactMap(\.file))
         return state.repositories.values.flatMap { repository -> [String] in
-            let (place, isThin) = (repository.place, repository.place.kind == .thinPool)
-            guard state.servers[server]?.sees(place.identity) == true, isThin ? hasDevices : hasOtherNames || !names.isEmpty else {
+            let place = repository.place
+            let isBlock = !place.kind.hasFiles
+            guard state.servers[server]?.sees(place.identity) == true, isBlock ? hasDevices : hasOtherNames || !names.isEmpty else {
                 return []
             }
             let files = state.volumes.of(repository.id).compactMap { state.volumes[$0]?.file }
-            return files.filter { isThin || hasOtherNames || names.contains(String($0.split(separator: "/").last ?? "")) }.map(place.path)
+            return files.filter { isBlock || hasOtherNames || names.contains(String($0.split(separator: "/").last ?? "")) }.map(place.path)
         }
     }
 

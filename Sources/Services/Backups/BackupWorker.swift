@@ -71,7 +71,7 @@ struct BackupWorker: Sendable {
         let isRunning = machine.placement != nil
         var request = CaptureRequest(
             disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
-        let folders = state.repositories.values.map(\.place).filter { $0.kind == .folder }.map(\.location)
+        let folders = state.repositories.values.map(\.place).filter { $0.kind.hasFiles }.map(\.location)
         request.allowedDiskPaths = state.settings.allowedDiskPaths + folders.sorted()
         let capture = try await captures.capture(request)
         let subject = BackupSubject(

@@ -32,7 +32,7 @@ struct StorageCheck: Sendable {
 
     /// Tries all folders at the same time, so that their time limits do not add up.
     func repositories(_ places: [RepositoryPlace]) async -> [CheckResult] {
-        let folders = places.filter { $0.kind == .folder }
+        let folders = places.filter { $0.kind.hasFiles }
         guard !folders.isEmpty else { return [.skipped(.storage, "The pool has no repository in a folder.")] }
         return await withTaskGroup(of: (position: Int, result: CheckResult).self) { group in
             for (position, place) in folders.enumerated() {

@@ -85,6 +85,17 @@ final class ClonedFile: StillDisk {
 }
 
 extension FolderEngine {
+    func stillDisk(of volume: VolumePlace, _ request: StillRequest) throws(StorageStop) -> (any StillDisk)? {
+        guard try canClone() else { return nil }
+        let file = try open(volume.file)
+        try file.requireNoEscape(from: request.allowedDiskPaths)
+        if !request.holdsGuest || FileExtent.count(of: file) <= settings.mostClonedExtents {
+            return try ClonedFile(file, of: volume, in: self, isInUse: request.isInUse)
+        }
+        try discardBase(of: volume.label)
+        return nil
+    }
+
     private static let basesName = ".bases"
 
     fileprivate func bases() throws(StorageStop) -> OpenFolder {

@@ -65,21 +65,15 @@ final class Moments: Sendable {
     }
 
     private func disk(for source: Source, _ token: String) throws(StorageStop) -> any StillDisk {
-        if let (place, engine) = source.volume, let engine = engine as? ThinPoolEngine {
-            return try ThinSnapshot(of: place, in: engine, token: token, deltas: deltas, isInUse: source.isInUse)
-        }
+        let device = source.isInUse ? guests?.writer(of: source.path) : nil
+        let request = StillRequest(
+            token: token, isInUse: source.isInUse, holdsGuest: device != nil, allowedDiskPaths: source.allowedDiskPaths, deltas: deltas)
+        if let (place, engine) = source.volume, let disk = try engine.stillDisk(of: place, request) { return disk }
         let file = if let (place, engine) = source.volume { try engine.open(place.file) } else { try OpenFile.disk(at: source.path) }
         try file.requireNoEscape(from: source.allowedDiskPaths)
         // The pool does not know all names of a stopped machine's block device.
         if source.volume == nil, !source.isInUse, guests?.writer(of: source.path) != nil {
             throw .other("A running machine writes to \(source.path). Stop that machine (`ovm vm stop`), then try again.")
-        }
-        let device = source.isInUse ? guests?.writer(of: source.path) : nil
-        if let (place, engine) = source.volume, let engine = engine as? FolderEngine, try engine.canClone() {
-            if device == nil || FileExtent.count(of: file) <= settings.mostClonedExtents {
-                return try ClonedFile(file, of: place, in: engine, isInUse: source.isInUse)
-            }
-            try engine.discardBase(of: place.label)
         }
         guard let guests, let device else { return try RestingDisk(file) }
         return try MapperSnapshot(of: file, on: device, guests, token: token, folder: settings.captureFolder)
@@ -95,14 +89,9 @@ final class Moments: Sendable {
         }
     }
 
-    /// Deletes the thin snapshots that no capture uses.
+    /// Deletes the images that no capture uses.
     func tidy(_ engine: any StorageEngine) throws(StorageStop) {
-        guard let engine = engine as? ThinPoolEngine else { return }
-        try deltas?.tidy(engine.lvm)
-        for volume in try engine.requirePool().content where volume.name.hasPrefix(ThinSnapshot.prefix) {
-            let token = String(volume.name.dropFirst(ThinSnapshot.prefix.count))
-            if memory.withLock({ $0.disks[token] == nil }) { try engine.remove(volume.name) }
-        }
+        try engine.tidyCaptures(deltas: deltas) { token in memory.withLock { $0.disks[token] != nil } }
     }
 }
 

@@ -32,6 +32,18 @@ protocol StillDisk: Sendable {
     func release() throws(StorageStop)
 }
 
+/// What an engine needs to know for a `StillDisk`.
+struct StillRequest {
+    /// No other image has it.
+    let token: String
+    let isInUse: Bool
+    /// Whether the device of a guest is suspended during `take`.
+    let holdsGuest: Bool
+    /// See `CaptureRequest`.
+    let allowedDiskPaths: [String]
+    let deltas: ThinDelta?
+}
+
 // Most storage has no base.
 extension StillDisk {
     func survey(bytes: Int64, comparing: Bool, _ stop: StopSign) throws(StorageStop) -> PieceSurvey {

@@ -71,6 +71,17 @@ struct ThinSnapshot: StillDisk {
 }
 
 extension ThinPoolEngine {
+    func stillDisk(of volume: VolumePlace, _ request: StillRequest) throws(StorageStop) -> (any StillDisk)? {
+        try ThinSnapshot(of: volume, in: self, token: request.token, deltas: request.deltas, isInUse: request.isInUse)
+    }
+
+    func tidyCaptures(deltas: ThinDelta?, isInUse: (String) -> Bool) throws(StorageStop) {
+        try deltas?.tidy(lvm)
+        for volume in try requirePool().content where volume.name.hasPrefix(ThinSnapshot.prefix) {
+            if !isInUse(String(volume.name.dropFirst(ThinSnapshot.prefix.count))) { try remove(volume.name) }
+        }
+    }
+
     func discardBase(of volume: VolumeLabel, among volumes: [LogicalVolumes.Volume]) throws(StorageStop) {
         for base in volumes where base.name.hasPrefix(ThinSnapshot.base(of: volume)) { try removeBase(base.name) }
     }

@@ -14,7 +14,7 @@ struct ExportWriter: Sendable {
     let work: VolumeStorage.Work
 
     func write(_ disks: [ExportSource], _ recipe: ExportRecipe) async throws(StorageStop) -> StorageFindings {
-        guard let folder = work.engine as? FolderEngine, let first = disks.first else {
+        guard let folder = work.engine as? any FileEngine, let first = disks.first else {
             throw .other("The repository cannot store the files of an export. Choose a repository that is a folder.")
         }
         var findings = try await storage.make(work, size: .zero) { () throws(StorageStop) in
@@ -64,11 +64,11 @@ struct ExportWriter: Sendable {
     }
 
     private func convert(
-        _ disk: ExportSource, to format: PackageMember.Format, draft: DraftName.Kind, in folder: FolderEngine, progress range: Range<Int>
+        _ disk: ExportSource, to format: PackageMember.Format, draft: DraftName.Kind, in folder: any FileEngine, progress range: Range<Int>
     ) async throws(StorageStop) {
         let (path, target) = try await storage.threads.run { (_) throws(StorageStop) in
             try folder.requireSpace(for: 0)
-            let location = try folder.make(work.file)
+            let location = try folder.folder(of: work.file)
             let target = "\(location.folder.path)/\(DraftName(location.name, work.attempt, draft).text)"
             return (try storage.engine(for: disk.place.repository).open(disk.place.file).path, target)
         }
@@ -79,7 +79,7 @@ struct ExportWriter: Sendable {
     }
 
     /// QEMU writes a VMDK image only as a file of its own. So one image at a time is made beside the draft, and appended to it.
-    private func pack(_ disks: [ExportSource], _ recipe: ExportRecipe, in folder: FolderEngine) async throws(StorageStop) {
+    private func pack(_ disks: [ExportSource], _ recipe: ExportRecipe, in folder: any FileEngine) async throws(StorageStop) {
         var sizes: [Int64] = []
         // QEMU fills the last sector.
         for disk in disks { sizes.append(PackageLayout.rounded(try await storage.length(of: disk.place))) }
@@ -101,7 +101,7 @@ struct ExportWriter: Sendable {
     }
 
     private func append(
-        _ index: Int, to draft: OpenFile, _ layout: PackageLayout, _ folder: FolderEngine, _ stop: StopSign
+        _ index: Int, to draft: OpenFile, _ layout: PackageLayout, _ folder: any FileEngine, _ stop: StopSign
     ) throws(StorageStop) -> PackageLayout.Image {
         let part = try open(.part, in: folder)
         let (length, header) = (try part.length(), try draft.length())
@@ -116,7 +116,7 @@ struct ExportWriter: Sendable {
             if offset % (16 * Int64(Self.piece)) == 0 { try draft.sync() }
         }
         try draft.setLength(start + PackageLayout.rounded(length))
-        let location = try folder.make(work.file)
+        let location = try folder.folder(of: work.file)
         try location.folder.remove(DraftName(location.name, work.attempt, .part).text)
         return PackageLayout.Image(bytes: length, digest: digest)
     }
@@ -127,8 +127,8 @@ struct ExportWriter: Sendable {
         { [report = work.progress] in report(range.lowerBound + $0 * range.count / 1_000) }
     }
 
-    private func open(_ kind: DraftName.Kind, in folder: FolderEngine) throws(StorageStop) -> OpenFile {
-        let location = try folder.make(work.file)
+    private func open(_ kind: DraftName.Kind, in folder: any FileEngine) throws(StorageStop) -> OpenFile {
+        let location = try folder.folder(of: work.file)
         // Only a later attempt deletes the draft.
         guard let file = try location.folder.open(DraftName(location.name, work.attempt, kind).text, O_RDWR) else { throw .cancelled }
         return file

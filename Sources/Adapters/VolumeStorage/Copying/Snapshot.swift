@@ -56,6 +56,7 @@ struct Snapshot: Sendable {
         let sources = copied.map { Moments.Source(path: $0.original.path, volume: ($0.original, $1), isInUse: $0.isInUse) }
         let held = shared.filter(\.clone.isInUse).map(\.clone.original.path)
         let moment = try moments.take(sources, freezing: machine, stop, holding: held) { () throws(StorageStop) in try share(shared) }
+        for (clone, engine) in shared { try engine.finishClone(clone, as: attempt) }
         for (index, image) in moment.images.enumerated() {
             try copy(try image.still(), to: copied[index], stop) { [count = copied.count] in progress((index * 1_000 + $0) / count) }
             image.end()
@@ -66,7 +67,7 @@ struct Snapshot: Sendable {
     private func share(_ parts: [Part]) throws(StorageStop) {
         for (clone, engine) in parts {
             // A guest must not wait for a full copy.
-            guard try engine.makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes, sharing: clone.original.file).isShared else {
+            guard try engine.beginClone(clone, as: attempt) else {
                 throw .other("The storage cannot clone \(clone.original.path) now. Stop the machine (`ovm vm stop`), then try again.")
             }
         }

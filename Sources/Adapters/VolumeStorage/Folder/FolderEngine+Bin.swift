@@ -16,6 +16,10 @@ extension FolderEngine {
         try delete(volume, as: attempt, needsBin: !volume.label.kind.skipsBin)
     }
 
+    func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        try delete(volume, as: attempt, needsBin: false)
+    }
+
     /// - Parameter needsBin: whether the file stays if the bin has no room for it.
     func delete(_ volume: VolumePlace, as attempt: StorageAttempt, needsBin: Bool) throws(StorageStop) -> Bool {
         try discardBase(of: volume.label)

@@ -34,6 +34,13 @@ struct FolderEngine: FileEngine {
         return root
     }
 
+    func probe() throws(StorageStop) { try FolderProbe.run(in: try openRoot()) }
+
+    func folder(of file: String) throws(StorageStop) -> (folder: OpenFolder, name: String) {
+        let location = try make(file)
+        return (location.folder, location.name)
+    }
+
     /// Returns nil if the folder is not marked.
     static func marker(of root: OpenFolder) throws(StorageStop) -> (identity: UniqueIdentifier, file: RepositoryMarker)? {
         guard let bytes = try root.read(RepositoryMarker.name, limit: RepositoryMarker.limit) else { return nil }

@@ -34,13 +34,7 @@ struct LocalMove {
         let (engine, attempt) = (storage.engine(for: place.repository), attempt)
         try await storage.threads.run { (_) throws(StorageStop) in
             // The copy itself may have filled the storage.
-            let isGone: Bool
-            if let folder = engine as? FolderEngine {
-                isGone = try folder.delete(place, as: attempt, needsBin: false)
-            } else {
-                isGone = try engine.delete(place, as: attempt)
-            }
-            if isGone { try engine.purge(place.binEntry) }
+            if try engine.deleteCopy(place, as: attempt) { try engine.purge(place.binEntry) }
         }
     }
 

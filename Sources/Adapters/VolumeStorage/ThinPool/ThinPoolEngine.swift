@@ -25,6 +25,9 @@ struct ThinPoolEngine: StorageEngine {
 
     // MARK: The repository
 
+    /// No other server writes to a thin pool.
+    func probe() throws(StorageStop) {}
+
     /// Names go to LVM as arguments, so they must not look like options.
     private static func isName(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= 100 && name.utf8.first != UInt8(ascii: "-") && name.utf8.first != UInt8(ascii: ".")

@@ -187,6 +187,16 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._networkFaults = newValue}
   }
 
+  var initiator: String {
+    get {_storage._initiator}
+    set {_uniqueStorage()._initiator = newValue}
+  }
+
+  var connections: [WireConnectionReport] {
+    get {_storage._connections}
+    set {_uniqueStorage()._connections = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3666,12 +3676,79 @@ nonisolated struct WireAddRepository: Sendable {
 
   var takesOver: Bool = false
 
+  var source: WireStorageSource {
+    get {_source ?? WireStorageSource()}
+    set {_source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  var hasSource: Bool {self._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  mutating func clearSource() {self._source = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _place: WireRepositoryPlace? = nil
   fileprivate var _server: String? = nil
+  fileprivate var _source: WireStorageSource? = nil
+}
+
+nonisolated struct WireStorageSource: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: String = String()
+
+  var hosts: [String] = []
+
+  var path: String = String()
+
+  var user: String = String()
+
+  var secret: String = String()
+
+  var version: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// The fault is empty if the connection works.
+nonisolated struct WireConnectionReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var location: String = String()
+
+  var fault: String = String()
+
+  var detail: String = String()
+
+  var paths: UInt32 = 0
+
+  var expectedPaths: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireRepositoryLock: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var takenAt: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireRepositoryRequest: Sendable {
@@ -6185,48 +6262,107 @@ nonisolated struct WireRaftMessage: Sendable {
   init() {}
 }
 
-nonisolated struct WireBackupTargetDefinition: Sendable {
+nonisolated struct WireBackupTargetDefinition: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Empty unless the address is a folder.
-  var folderPath: String = String()
+  var folderPath: String {
+    get {_storage._folderPath}
+    set {_uniqueStorage()._folderPath = newValue}
+  }
 
-  var isFolderShared: Bool = false
+  var isFolderShared: Bool {
+    get {_storage._isFolderShared}
+    set {_uniqueStorage()._isFolderShared = newValue}
+  }
 
-  var name: String = String()
+  var source: WireStorageSource {
+    get {_storage._source ?? WireStorageSource()}
+    set {_uniqueStorage()._source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  var hasSource: Bool {_storage._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  mutating func clearSource() {_uniqueStorage()._source = nil}
 
-  var identity: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  var lockDays: Int32 = 0
+  var identity: String {
+    get {_storage._identity}
+    set {_uniqueStorage()._identity = newValue}
+  }
 
-  var address: String = String()
+  var lockDays: Int32 {
+    get {_storage._lockDays}
+    set {_uniqueStorage()._lockDays = newValue}
+  }
 
-  var key: String = String()
+  var address: String {
+    get {_storage._address}
+    set {_uniqueStorage()._address = newValue}
+  }
 
-  var accessKey: String = String()
+  var key: String {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
-  var secretAccessKey: String = String()
+  var accessKey: String {
+    get {_storage._accessKey}
+    set {_uniqueStorage()._accessKey = newValue}
+  }
 
-  var region: String = String()
+  var secretAccessKey: String {
+    get {_storage._secretAccessKey}
+    set {_uniqueStorage()._secretAccessKey = newValue}
+  }
 
-  var authority: String = String()
+  var region: String {
+    get {_storage._region}
+    set {_uniqueStorage()._region = newValue}
+  }
 
-  var privateKey: String = String()
+  var authority: String {
+    get {_storage._authority}
+    set {_uniqueStorage()._authority = newValue}
+  }
 
-  var hostKeys: [String] = []
+  var privateKey: String {
+    get {_storage._privateKey}
+    set {_uniqueStorage()._privateKey = newValue}
+  }
 
-  var compresses: Bool = false
+  var hostKeys: [String] {
+    get {_storage._hostKeys}
+    set {_uniqueStorage()._hostKeys = newValue}
+  }
 
-  var isReadOnly: Bool = false
+  var compresses: Bool {
+    get {_storage._compresses}
+    set {_uniqueStorage()._compresses = newValue}
+  }
+
+  var isReadOnly: Bool {
+    get {_storage._isReadOnly}
+    set {_uniqueStorage()._isReadOnly = newValue}
+  }
 
   /// Mbit/s.
-  var bandwidth: Int64 = 0
+  var bandwidth: Int64 {
+    get {_storage._bandwidth}
+    set {_uniqueStorage()._bandwidth = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireBackupPlanDefinition: @unchecked Sendable {
@@ -6462,120 +6598,108 @@ nonisolated struct WireBackupWork: Sendable {
   fileprivate var _run: WireBackupRun? = nil
 }
 
-nonisolated struct WireBackupCommand: @unchecked Sendable {
+nonisolated struct WireBackupCommand: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var kind: OneOf_Kind? {
-    get {return _storage._kind}
-    set {_uniqueStorage()._kind = newValue}
-  }
+  var kind: WireBackupCommand.OneOf_Kind? = nil
 
   var putTarget: WireBackupTargetDefinition {
     get {
-      if case .putTarget(let v)? = _storage._kind {return v}
+      if case .putTarget(let v)? = kind {return v}
       return WireBackupTargetDefinition()
     }
-    set {_uniqueStorage()._kind = .putTarget(newValue)}
+    set {kind = .putTarget(newValue)}
   }
 
   var removeTarget: String {
     get {
-      if case .removeTarget(let v)? = _storage._kind {return v}
+      if case .removeTarget(let v)? = kind {return v}
       return String()
     }
-    set {_uniqueStorage()._kind = .removeTarget(newValue)}
+    set {kind = .removeTarget(newValue)}
   }
 
   var putPlan: WireBackupPlanDefinition {
     get {
-      if case .putPlan(let v)? = _storage._kind {return v}
+      if case .putPlan(let v)? = kind {return v}
       return WireBackupPlanDefinition()
     }
-    set {_uniqueStorage()._kind = .putPlan(newValue)}
+    set {kind = .putPlan(newValue)}
   }
 
   var removePlan: String {
     get {
-      if case .removePlan(let v)? = _storage._kind {return v}
+      if case .removePlan(let v)? = kind {return v}
       return String()
     }
-    set {_uniqueStorage()._kind = .removePlan(newValue)}
+    set {kind = .removePlan(newValue)}
   }
 
   var runPlan: WireBackupRun {
     get {
-      if case .runPlan(let v)? = _storage._kind {return v}
+      if case .runPlan(let v)? = kind {return v}
       return WireBackupRun()
     }
-    set {_uniqueStorage()._kind = .runPlan(newValue)}
+    set {kind = .runPlan(newValue)}
   }
 
   var backUp: String {
     get {
-      if case .backUp(let v)? = _storage._kind {return v}
+      if case .backUp(let v)? = kind {return v}
       return String()
     }
-    set {_uniqueStorage()._kind = .backUp(newValue)}
+    set {kind = .backUp(newValue)}
   }
 
   var begin: WireBackupWork {
     get {
-      if case .begin(let v)? = _storage._kind {return v}
+      if case .begin(let v)? = kind {return v}
       return WireBackupWork()
     }
-    set {_uniqueStorage()._kind = .begin(newValue)}
+    set {kind = .begin(newValue)}
   }
 
   var forget: WireBackupList {
     get {
-      if case .forget(let v)? = _storage._kind {return v}
+      if case .forget(let v)? = kind {return v}
       return WireBackupList()
     }
-    set {_uniqueStorage()._kind = .forget(newValue)}
+    set {kind = .forget(newValue)}
   }
 
   var report: WireTargetReport {
     get {
-      if case .report(let v)? = _storage._kind {return v}
+      if case .report(let v)? = kind {return v}
       return WireTargetReport()
     }
-    set {_uniqueStorage()._kind = .report(newValue)}
+    set {kind = .report(newValue)}
   }
 
   /// Whether the check reads all data.
   var acceptLoss: Bool {
     get {
-      if case .acceptLoss(let v)? = _storage._kind {return v}
+      if case .acceptLoss(let v)? = kind {return v}
       return false
     }
-    set {_uniqueStorage()._kind = .acceptLoss(newValue)}
+    set {kind = .acceptLoss(newValue)}
   }
 
-  var isNew: Bool {
-    get {_storage._isNew}
-    set {_uniqueStorage()._isNew = newValue}
-  }
+  var isNew: Bool = false
 
-  var target: String {
-    get {_storage._target}
-    set {_uniqueStorage()._target = newValue}
-  }
+  var target: String = String()
 
-  var freezes: Bool {
-    get {_storage._freezes}
-    set {_uniqueStorage()._freezes = newValue}
-  }
+  var freezes: Bool = false
 
   var owners: WireOwners {
-    get {_storage._owners ?? WireOwners()}
-    set {_uniqueStorage()._owners = newValue}
+    get {_owners ?? WireOwners()}
+    set {_owners = newValue}
   }
   /// Returns true if `owners` has been explicitly set.
-  var hasOwners: Bool {_storage._owners != nil}
+  var hasOwners: Bool {self._owners != nil}
   /// Clears the value of `owners`. Subsequent reads from it will return its default value.
-  mutating func clearOwners() {_uniqueStorage()._owners = nil}
+  mutating func clearOwners() {self._owners = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6596,7 +6720,7 @@ nonisolated struct WireBackupCommand: @unchecked Sendable {
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _owners: WireOwners? = nil
 }
 
 nonisolated struct WireTargetReport: Sendable {
@@ -9805,43 +9929,72 @@ nonisolated struct WireDisksResolved: Sendable {
   init() {}
 }
 
-nonisolated struct WireRepositoryState: Sendable {
+nonisolated struct WireRepositoryState: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: UInt64 = 0
+  var id: UInt64 {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
-  var name: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   var place: WireRepositoryPlace {
-    get {_place ?? WireRepositoryPlace()}
-    set {_place = newValue}
+    get {_storage._place ?? WireRepositoryPlace()}
+    set {_uniqueStorage()._place = newValue}
   }
   /// Returns true if `place` has been explicitly set.
-  var hasPlace: Bool {self._place != nil}
+  var hasPlace: Bool {_storage._place != nil}
   /// Clears the value of `place`. Subsequent reads from it will return its default value.
-  mutating func clearPlace() {self._place = nil}
+  mutating func clearPlace() {_uniqueStorage()._place = nil}
 
   var job: UInt64 {
-    get {_job ?? 0}
-    set {_job = newValue}
+    get {_storage._job ?? 0}
+    set {_uniqueStorage()._job = newValue}
   }
   /// Returns true if `job` has been explicitly set.
-  var hasJob: Bool {self._job != nil}
+  var hasJob: Bool {_storage._job != nil}
   /// Clears the value of `job`. Subsequent reads from it will return its default value.
-  mutating func clearJob() {self._job = nil}
+  mutating func clearJob() {_uniqueStorage()._job = nil}
 
-  var changedAt: UInt64 = 0
+  var changedAt: UInt64 {
+    get {_storage._changedAt}
+    set {_uniqueStorage()._changedAt = newValue}
+  }
 
-  var overcommitPercent: Int64 = 0
+  var overcommitPercent: Int64 {
+    get {_storage._overcommitPercent}
+    set {_uniqueStorage()._overcommitPercent = newValue}
+  }
+
+  var source: WireStorageSource {
+    get {_storage._source ?? WireStorageSource()}
+    set {_uniqueStorage()._source = newValue}
+  }
+  /// Returns true if `source` has been explicitly set.
+  var hasSource: Bool {_storage._source != nil}
+  /// Clears the value of `source`. Subsequent reads from it will return its default value.
+  mutating func clearSource() {_uniqueStorage()._source = nil}
+
+  var lock: WireRepositoryLock {
+    get {_storage._lock ?? WireRepositoryLock()}
+    set {_uniqueStorage()._lock = newValue}
+  }
+  /// Returns true if `lock` has been explicitly set.
+  var hasLock: Bool {_storage._lock != nil}
+  /// Clears the value of `lock`. Subsequent reads from it will return its default value.
+  mutating func clearLock() {_uniqueStorage()._lock = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _place: WireRepositoryPlace? = nil
-  fileprivate var _job: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireVolumeState: @unchecked Sendable {
@@ -11932,7 +12085,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -11950,6 +12103,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _failedRepositories: [WireUuid] = []
     var _silentRepositories: [WireUuid] = []
     var _networkFaults: [WireNetworkFault] = []
+    var _initiator: String = String()
+    var _connections: [WireConnectionReport] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11975,6 +12130,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _failedRepositories = source._failedRepositories
       _silentRepositories = source._silentRepositories
       _networkFaults = source._networkFaults
+      _initiator = source._initiator
+      _connections = source._connections
     }
   }
 
@@ -12008,6 +12165,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 64: try { try decoder.decodeRepeatedMessageField(value: &_storage._failedRepositories) }()
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._silentRepositories) }()
         case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._networkFaults) }()
+        case 620: try { try decoder.decodeSingularStringField(value: &_storage._initiator) }()
+        case 621: try { try decoder.decodeRepeatedMessageField(value: &_storage._connections) }()
         default: break
         }
       }
@@ -12065,6 +12224,12 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._networkFaults.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._networkFaults, fieldNumber: 280)
       }
+      if !_storage._initiator.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._initiator, fieldNumber: 620)
+      }
+      if !_storage._connections.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._connections, fieldNumber: 621)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12089,6 +12254,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._failedRepositories != rhs_storage._failedRepositories {return false}
         if _storage._silentRepositories != rhs_storage._silentRepositories {return false}
         if _storage._networkFaults != rhs_storage._networkFaults {return false}
+        if _storage._initiator != rhs_storage._initiator {return false}
+        if _storage._connections != rhs_storage._connections {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -17920,7 +18087,7 @@ nonisolated extension WireRepositoryPlace: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AddRepository"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}place\0\u{1}server\0\u{3}takes_over\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}place\0\u{1}server\0\u{3}takes_over\0\u{1}source\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17932,6 +18099,7 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeSingularMessageField(value: &self._place) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._server) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.takesOver) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._source) }()
       default: break
       }
     }
@@ -17954,6 +18122,9 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.takesOver != false {
       try visitor.visitSingularBoolField(value: self.takesOver, fieldNumber: 4)
     }
+    try { if let v = self._source {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17962,6 +18133,147 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._place != rhs._place {return false}
     if lhs._server != rhs._server {return false}
     if lhs.takesOver != rhs.takesOver {return false}
+    if lhs._source != rhs._source {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireStorageSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StorageSource"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}hosts\0\u{1}path\0\u{1}user\0\u{1}secret\0\u{1}version\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.hosts) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.secret) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.hosts.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.hosts, fieldNumber: 2)
+    }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 3)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 4)
+    }
+    if !self.secret.isEmpty {
+      try visitor.visitSingularStringField(value: self.secret, fieldNumber: 5)
+    }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireStorageSource, rhs: WireStorageSource) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.hosts != rhs.hosts {return false}
+    if lhs.path != rhs.path {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.secret != rhs.secret {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireConnectionReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ConnectionReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}location\0\u{1}fault\0\u{1}detail\0\u{1}paths\0\u{3}expected_paths\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.location) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.fault) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.detail) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.paths) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.expectedPaths) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.location.isEmpty {
+      try visitor.visitSingularStringField(value: self.location, fieldNumber: 1)
+    }
+    if !self.fault.isEmpty {
+      try visitor.visitSingularStringField(value: self.fault, fieldNumber: 2)
+    }
+    if !self.detail.isEmpty {
+      try visitor.visitSingularStringField(value: self.detail, fieldNumber: 3)
+    }
+    if self.paths != 0 {
+      try visitor.visitSingularUInt32Field(value: self.paths, fieldNumber: 4)
+    }
+    if self.expectedPaths != 0 {
+      try visitor.visitSingularUInt32Field(value: self.expectedPaths, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireConnectionReport, rhs: WireConnectionReport) -> Bool {
+    if lhs.location != rhs.location {return false}
+    if lhs.fault != rhs.fault {return false}
+    if lhs.detail != rhs.detail {return false}
+    if lhs.paths != rhs.paths {return false}
+    if lhs.expectedPaths != rhs.expectedPaths {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RepositoryLock"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{3}taken_at\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.takenAt) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.takenAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.takenAt, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRepositoryLock, rhs: WireRepositoryLock) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.takenAt != rhs.takenAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -22733,104 +23045,181 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetDefinition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetDefinition"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0\u{1}bandwidth\0\u{4}\u{10}folder_path\0\u{3}is_folder_shared\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}identity\0\u{3}lock_days\0\u{1}address\0\u{1}key\0\u{3}access_key\0\u{3}secret_access_key\0\u{1}region\0\u{1}authority\0\u{3}private_key\0\u{3}host_keys\0\u{1}compresses\0\u{3}is_read_only\0\u{1}bandwidth\0\u{4}\u{10}folder_path\0\u{3}is_folder_shared\0\u{2}M\u{9}source\0")
+
+  fileprivate class _StorageClass {
+    var _folderPath: String = String()
+    var _isFolderShared: Bool = false
+    var _source: WireStorageSource? = nil
+    var _name: String = String()
+    var _identity: String = String()
+    var _lockDays: Int32 = 0
+    var _address: String = String()
+    var _key: String = String()
+    var _accessKey: String = String()
+    var _secretAccessKey: String = String()
+    var _region: String = String()
+    var _authority: String = String()
+    var _privateKey: String = String()
+    var _hostKeys: [String] = []
+    var _compresses: Bool = false
+    var _isReadOnly: Bool = false
+    var _bandwidth: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _folderPath = source._folderPath
+      _isFolderShared = source._isFolderShared
+      _source = source._source
+      _name = source._name
+      _identity = source._identity
+      _lockDays = source._lockDays
+      _address = source._address
+      _key = source._key
+      _accessKey = source._accessKey
+      _secretAccessKey = source._secretAccessKey
+      _region = source._region
+      _authority = source._authority
+      _privateKey = source._privateKey
+      _hostKeys = source._hostKeys
+      _compresses = source._compresses
+      _isReadOnly = source._isReadOnly
+      _bandwidth = source._bandwidth
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.identity) }()
-      case 3: try { try decoder.decodeSingularInt32Field(value: &self.lockDays) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.address) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.key) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.accessKey) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.secretAccessKey) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.region) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.authority) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.privateKey) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.hostKeys) }()
-      case 12: try { try decoder.decodeSingularBoolField(value: &self.compresses) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.isReadOnly) }()
-      case 14: try { try decoder.decodeSingularInt64Field(value: &self.bandwidth) }()
-      case 30: try { try decoder.decodeSingularStringField(value: &self.folderPath) }()
-      case 31: try { try decoder.decodeSingularBoolField(value: &self.isFolderShared) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._identity) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._lockDays) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._accessKey) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._secretAccessKey) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._region) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._authority) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._privateKey) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._hostKeys) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._compresses) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._isReadOnly) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._bandwidth) }()
+        case 30: try { try decoder.decodeSingularStringField(value: &_storage._folderPath) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._isFolderShared) }()
+        case 620: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if !self.identity.isEmpty {
-      try visitor.visitSingularStringField(value: self.identity, fieldNumber: 2)
-    }
-    if self.lockDays != 0 {
-      try visitor.visitSingularInt32Field(value: self.lockDays, fieldNumber: 3)
-    }
-    if !self.address.isEmpty {
-      try visitor.visitSingularStringField(value: self.address, fieldNumber: 4)
-    }
-    if !self.key.isEmpty {
-      try visitor.visitSingularStringField(value: self.key, fieldNumber: 5)
-    }
-    if !self.accessKey.isEmpty {
-      try visitor.visitSingularStringField(value: self.accessKey, fieldNumber: 6)
-    }
-    if !self.secretAccessKey.isEmpty {
-      try visitor.visitSingularStringField(value: self.secretAccessKey, fieldNumber: 7)
-    }
-    if !self.region.isEmpty {
-      try visitor.visitSingularStringField(value: self.region, fieldNumber: 8)
-    }
-    if !self.authority.isEmpty {
-      try visitor.visitSingularStringField(value: self.authority, fieldNumber: 9)
-    }
-    if !self.privateKey.isEmpty {
-      try visitor.visitSingularStringField(value: self.privateKey, fieldNumber: 10)
-    }
-    if !self.hostKeys.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.hostKeys, fieldNumber: 11)
-    }
-    if self.compresses != false {
-      try visitor.visitSingularBoolField(value: self.compresses, fieldNumber: 12)
-    }
-    if self.isReadOnly != false {
-      try visitor.visitSingularBoolField(value: self.isReadOnly, fieldNumber: 13)
-    }
-    if self.bandwidth != 0 {
-      try visitor.visitSingularInt64Field(value: self.bandwidth, fieldNumber: 14)
-    }
-    if !self.folderPath.isEmpty {
-      try visitor.visitSingularStringField(value: self.folderPath, fieldNumber: 30)
-    }
-    if self.isFolderShared != false {
-      try visitor.visitSingularBoolField(value: self.isFolderShared, fieldNumber: 31)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._identity.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._identity, fieldNumber: 2)
+      }
+      if _storage._lockDays != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._lockDays, fieldNumber: 3)
+      }
+      if !_storage._address.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._address, fieldNumber: 4)
+      }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 5)
+      }
+      if !_storage._accessKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._accessKey, fieldNumber: 6)
+      }
+      if !_storage._secretAccessKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._secretAccessKey, fieldNumber: 7)
+      }
+      if !_storage._region.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._region, fieldNumber: 8)
+      }
+      if !_storage._authority.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._authority, fieldNumber: 9)
+      }
+      if !_storage._privateKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._privateKey, fieldNumber: 10)
+      }
+      if !_storage._hostKeys.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._hostKeys, fieldNumber: 11)
+      }
+      if _storage._compresses != false {
+        try visitor.visitSingularBoolField(value: _storage._compresses, fieldNumber: 12)
+      }
+      if _storage._isReadOnly != false {
+        try visitor.visitSingularBoolField(value: _storage._isReadOnly, fieldNumber: 13)
+      }
+      if _storage._bandwidth != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._bandwidth, fieldNumber: 14)
+      }
+      if !_storage._folderPath.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._folderPath, fieldNumber: 30)
+      }
+      if _storage._isFolderShared != false {
+        try visitor.visitSingularBoolField(value: _storage._isFolderShared, fieldNumber: 31)
+      }
+      try { if let v = _storage._source {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 620)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupTargetDefinition, rhs: WireBackupTargetDefinition) -> Bool {
-    if lhs.folderPath != rhs.folderPath {return false}
-    if lhs.isFolderShared != rhs.isFolderShared {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.identity != rhs.identity {return false}
-    if lhs.lockDays != rhs.lockDays {return false}
-    if lhs.address != rhs.address {return false}
-    if lhs.key != rhs.key {return false}
-    if lhs.accessKey != rhs.accessKey {return false}
-    if lhs.secretAccessKey != rhs.secretAccessKey {return false}
-    if lhs.region != rhs.region {return false}
-    if lhs.authority != rhs.authority {return false}
-    if lhs.privateKey != rhs.privateKey {return false}
-    if lhs.hostKeys != rhs.hostKeys {return false}
-    if lhs.compresses != rhs.compresses {return false}
-    if lhs.isReadOnly != rhs.isReadOnly {return false}
-    if lhs.bandwidth != rhs.bandwidth {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._folderPath != rhs_storage._folderPath {return false}
+        if _storage._isFolderShared != rhs_storage._isFolderShared {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._identity != rhs_storage._identity {return false}
+        if _storage._lockDays != rhs_storage._lockDays {return false}
+        if _storage._address != rhs_storage._address {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._accessKey != rhs_storage._accessKey {return false}
+        if _storage._secretAccessKey != rhs_storage._secretAccessKey {return false}
+        if _storage._region != rhs_storage._region {return false}
+        if _storage._authority != rhs_storage._authority {return false}
+        if _storage._privateKey != rhs_storage._privateKey {return false}
+        if _storage._hostKeys != rhs_storage._hostKeys {return false}
+        if _storage._compresses != rhs_storage._compresses {return false}
+        if _storage._isReadOnly != rhs_storage._isReadOnly {return false}
+        if _storage._bandwidth != rhs_storage._bandwidth {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -23232,247 +23621,203 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
   static let protoMessageName: String = _protobuf_package + ".BackupCommand"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0")
 
-  fileprivate class _StorageClass {
-    var _kind: WireBackupCommand.OneOf_Kind?
-    var _isNew: Bool = false
-    var _target: String = String()
-    var _freezes: Bool = false
-    var _owners: WireOwners? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _kind = source._kind
-      _isNew = source._isNew
-      _target = source._target
-      _freezes = source._freezes
-      _owners = source._owners
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try {
-          var v: WireBackupTargetDefinition?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .putTarget(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .putTarget(v)
-          }
-        }()
-        case 2: try {
-          var v: String?
-          try decoder.decodeSingularStringField(value: &v)
-          if let v = v {
-            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
-            _storage._kind = .removeTarget(v)
-          }
-        }()
-        case 3: try {
-          var v: WireBackupPlanDefinition?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .putPlan(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .putPlan(v)
-          }
-        }()
-        case 4: try {
-          var v: String?
-          try decoder.decodeSingularStringField(value: &v)
-          if let v = v {
-            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
-            _storage._kind = .removePlan(v)
-          }
-        }()
-        case 5: try {
-          var v: WireBackupRun?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .runPlan(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .runPlan(v)
-          }
-        }()
-        case 6: try {
-          var v: String?
-          try decoder.decodeSingularStringField(value: &v)
-          if let v = v {
-            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
-            _storage._kind = .backUp(v)
-          }
-        }()
-        case 7: try {
-          var v: WireBackupWork?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .begin(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .begin(v)
-          }
-        }()
-        case 8: try {
-          var v: WireBackupList?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .forget(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .forget(v)
-          }
-        }()
-        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._isNew) }()
-        case 10: try { try decoder.decodeSingularStringField(value: &_storage._target) }()
-        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._freezes) }()
-        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
-        case 13: try {
-          var v: WireTargetReport?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .report(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._kind = .report(v)
-          }
-        }()
-        case 14: try {
-          var v: Bool?
-          try decoder.decodeSingularBoolField(value: &v)
-          if let v = v {
-            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
-            _storage._kind = .acceptLoss(v)
-          }
-        }()
-        default: break
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: WireBackupTargetDefinition?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .putTarget(let m) = current {v = m}
         }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .putTarget(v)
+        }
+      }()
+      case 2: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .removeTarget(v)
+        }
+      }()
+      case 3: try {
+        var v: WireBackupPlanDefinition?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .putPlan(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .putPlan(v)
+        }
+      }()
+      case 4: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .removePlan(v)
+        }
+      }()
+      case 5: try {
+        var v: WireBackupRun?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .runPlan(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .runPlan(v)
+        }
+      }()
+      case 6: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .backUp(v)
+        }
+      }()
+      case 7: try {
+        var v: WireBackupWork?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .begin(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .begin(v)
+        }
+      }()
+      case 8: try {
+        var v: WireBackupList?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .forget(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .forget(v)
+        }
+      }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.isNew) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.freezes) }()
+      case 12: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
+      case 13: try {
+        var v: WireTargetReport?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .report(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .report(v)
+        }
+      }()
+      case 14: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .acceptLoss(v)
+        }
+      }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      switch _storage._kind {
-      case .putTarget?: try {
-        guard case .putTarget(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      }()
-      case .removeTarget?: try {
-        guard case .removeTarget(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularStringField(value: v, fieldNumber: 2)
-      }()
-      case .putPlan?: try {
-        guard case .putPlan(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      }()
-      case .removePlan?: try {
-        guard case .removePlan(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-      }()
-      case .runPlan?: try {
-        guard case .runPlan(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      }()
-      case .backUp?: try {
-        guard case .backUp(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularStringField(value: v, fieldNumber: 6)
-      }()
-      case .begin?: try {
-        guard case .begin(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-      }()
-      case .forget?: try {
-        guard case .forget(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-      }()
-      default: break
-      }
-      if _storage._isNew != false {
-        try visitor.visitSingularBoolField(value: _storage._isNew, fieldNumber: 9)
-      }
-      if !_storage._target.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._target, fieldNumber: 10)
-      }
-      if _storage._freezes != false {
-        try visitor.visitSingularBoolField(value: _storage._freezes, fieldNumber: 11)
-      }
-      try { if let v = _storage._owners {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-      } }()
-      switch _storage._kind {
-      case .report?: try {
-        guard case .report(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-      }()
-      case .acceptLoss?: try {
-        guard case .acceptLoss(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
-      }()
-      default: break
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .putTarget?: try {
+      guard case .putTarget(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .removeTarget?: try {
+      guard case .removeTarget(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    }()
+    case .putPlan?: try {
+      guard case .putPlan(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .removePlan?: try {
+      guard case .removePlan(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    }()
+    case .runPlan?: try {
+      guard case .runPlan(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .backUp?: try {
+      guard case .backUp(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    }()
+    case .begin?: try {
+      guard case .begin(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .forget?: try {
+      guard case .forget(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    default: break
+    }
+    if self.isNew != false {
+      try visitor.visitSingularBoolField(value: self.isNew, fieldNumber: 9)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 10)
+    }
+    if self.freezes != false {
+      try visitor.visitSingularBoolField(value: self.freezes, fieldNumber: 11)
+    }
+    try { if let v = self._owners {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    } }()
+    switch self.kind {
+    case .report?: try {
+      guard case .report(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    }()
+    case .acceptLoss?: try {
+      guard case .acceptLoss(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
+    }()
+    default: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupCommand, rhs: WireBackupCommand) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._kind != rhs_storage._kind {return false}
-        if _storage._isNew != rhs_storage._isNew {return false}
-        if _storage._target != rhs_storage._target {return false}
-        if _storage._freezes != rhs_storage._freezes {return false}
-        if _storage._owners != rhs_storage._owners {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.kind != rhs.kind {return false}
+    if lhs.isNew != rhs.isNew {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.freezes != rhs.freezes {return false}
+    if lhs._owners != rhs._owners {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -28925,58 +29270,118 @@ nonisolated extension WireDisksResolved: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0")
+
+  fileprivate class _StorageClass {
+    var _id: UInt64 = 0
+    var _name: String = String()
+    var _place: WireRepositoryPlace? = nil
+    var _job: UInt64? = nil
+    var _changedAt: UInt64 = 0
+    var _overcommitPercent: Int64 = 0
+    var _source: WireStorageSource? = nil
+    var _lock: WireRepositoryLock? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _name = source._name
+      _place = source._place
+      _job = source._job
+      _changedAt = source._changedAt
+      _overcommitPercent = source._overcommitPercent
+      _source = source._source
+      _lock = source._lock
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._place) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._job) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.overcommitPercent) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._place) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._job) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._overcommitPercent) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._lock) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.id != 0 {
-      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
-    }
-    try { if let v = self._place {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._job {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
-    } }()
-    if self.changedAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 5)
-    }
-    if self.overcommitPercent != 0 {
-      try visitor.visitSingularInt64Field(value: self.overcommitPercent, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._id != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      try { if let v = _storage._place {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._job {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+      } }()
+      if _storage._changedAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 5)
+      }
+      if _storage._overcommitPercent != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._overcommitPercent, fieldNumber: 6)
+      }
+      try { if let v = _storage._source {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._lock {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireRepositoryState, rhs: WireRepositoryState) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs._place != rhs._place {return false}
-    if lhs._job != rhs._job {return false}
-    if lhs.changedAt != rhs.changedAt {return false}
-    if lhs.overcommitPercent != rhs.overcommitPercent {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._place != rhs_storage._place {return false}
+        if _storage._job != rhs_storage._job {return false}
+        if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._overcommitPercent != rhs_storage._overcommitPercent {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._lock != rhs_storage._lock {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -209,7 +209,7 @@ struct DiskMoveReview {
             }
             let fileName = isFree(fileOf: old.name) ? old.name : first("", isFree(fileOf:))
             // LVM rounds up to its extents. With the old size, no later copy of the disk would have room for all of it.
-            let size = place.kind == .folder ? old.size : Mebibytes((old.size.count + 3) / 4 * 4)
+            let size = place.kind.allocation(for: old.size)
             var copy = Volume(
                 id: id, name: first("move-") { name in state.volumes.named(name) == nil && !copies.contains { $0.name == name } },
                 kind: old.kind, repository: carried.repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,

@@ -9,7 +9,7 @@ extension PoolState {
     package func repositoriesLost(by server: Server) -> [RepositoryPlace] {
         guard server.isSessionOpen, server.isReachable else { return [] }
         return repositories.values.sorted { $0.id < $1.id }.map(\.place).filter { place in
-            guard place.kind == .folder, !server.sees(place.identity) || server.waits(for: place) else { return false }
+            guard place.kind.isShareable, !server.sees(place.identity) || server.waits(for: place) else { return false }
             let others = activeServers.filter { $0.id != server.id && $0.isSessionOpen && $0.isReachable && !$0.isWitness }
             let users = others.count { $0.sees(place.identity) && $0.facts?.failedChecks.repositories.contains(place.identity) == false }
             return users * 2 > others.count && protectedMachines(on: server.id).contains { machines[$0]?.writes(to: place) == true }

@@ -72,7 +72,7 @@ struct ExportPlanner {
     ) throws(Refused) -> Repository {
         let repository = try state.storage.existing(reference)
         if let job = repository.job { throw Refused(.volumeStateForbids, .repositoryBeingPrepared(repository: repository.name, task: job)) }
-        guard repository.place.kind == .folder else { throw Refused(.invalidValue, .exportNeedsFolder(repository: repository.name)) }
+        guard repository.place.kind.hasFiles else { throw Refused(.invalidValue, .exportNeedsFolder(repository: repository.name)) }
         let places = ([repository] + disks.compactMap { state.repositories[$0.repository] }).map(\.place.identity)
         guard state.serverTable.active.contains(where: { $0.roles.contains(.utility) && places.allSatisfy($0.sees) }) else {
             throw Refused(.volumeStateForbids, .exportOutOfReach(vm: machine.name, repository: repository.name))

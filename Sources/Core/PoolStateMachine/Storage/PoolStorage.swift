@@ -37,7 +37,7 @@ struct PoolStorage: Sendable {
     /// The repositories in folders that contain one of the paths, the innermost first.
     func folders(around paths: [String]) -> [RepositoryPlace] {
         repositories.values.map(\.place).filter { place in
-            place.kind == .folder && paths.contains { StoragePath.isBelow($0, place.location) }
+            place.kind.hasFiles && paths.contains { StoragePath.isBelow($0, place.location) }
         }.sorted { ($1.location.utf8.count, $0.identity) < ($0.location.utf8.count, $1.identity) }
     }
 

@@ -47,6 +47,11 @@ struct RepositoryReview {
             else {
                 throw Refused(.invalidValue, .repositoryInSystemFolder(location: location))
             }
+        case .san, .ceph:
+            let names = location.split(separator: "/", omittingEmptySubsequences: false)
+            guard names.count == (place.kind == .san ? 1 : 2), names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
+                throw Refused(.invalidValue, .repositoryPathInvalid)
+            }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
             guard names.count == 2, names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {

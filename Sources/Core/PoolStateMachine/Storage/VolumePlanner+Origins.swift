@@ -161,7 +161,7 @@ extension VolumePlanner {
         }
         let components = file.split(separator: "/", omittingEmptySubsequences: false)
         let isPlain = components.allSatisfy { !$0.isEmpty && $0.first != "." } && !file.utf8.contains { $0 < 0x20 || $0 == 0x7F }
-        guard isPlain, file.utf8.count <= PoolLimits.pathBytes / 2, repository.place.kind == .folder || components.count == 1 else {
+        guard isPlain, file.utf8.count <= PoolLimits.pathBytes / 2, repository.place.kind.hasFiles || components.count == 1 else {
             throw Refused(.invalidValue, .adoptedPathInvalid(repository: repository.name))
         }
     }

@@ -78,7 +78,7 @@ struct ExportHandlers: Handlers {
     private static func repository(for disks: [Volume], _ state: PoolView) -> RepositoryID {
         let homes = disks.compactMap { state.repository($0.repository)?.place.identity }
         let folders = state.repositories.filter { repository in
-            repository.place.kind == .folder && repository.job == nil
+            repository.place.kind.hasFiles && repository.job == nil
                 && state.servers(seeing: repository).contains { $0.roles.contains(.utility) && homes.allSatisfy($0.sees) }
         }.map { (id: $0.id, free: state.space(of: $0)?.available ?? .zero) }
         let size = disks.reduce(Mebibytes.zero) { $0 + $1.size }

@@ -1,0 +1,76 @@
+/// A source, with the place at which all servers have it.
+package struct StorageConnection: Hashable, Sendable {
+    /// The location of a repository, or the folder of a backup target. No other connection has it.
+    package var location: String
+    package var source: StorageSource
+
+    package init(location: String, source: StorageSource) {
+        self.location = location
+        self.source = source
+    }
+}
+
+/// The reason why a server cannot use a source.
+package enum ConnectionFault: String, Hashable, Sendable, CaseIterable {
+    /// A program or a module of the kernel is missing. The detail is the name of Debian's package.
+    case clientMissing = "client-missing"
+    case unreachable
+    /// The storage refuses this server, the user or the secret.
+    case denied
+    /// The storage answers, but has no such export, share, LUN or pool.
+    case notFound = "not-found"
+    /// The mount point has files, or another mount.
+    case occupied
+    /// The storage lacks something that disks need, such as hard links.
+    case unsuitable
+    case other
+}
+
+/// A fault with its detail.
+package struct ConnectionFailure: Error, Hashable, Sendable {
+    package var fault: ConnectionFault
+    /// Words of a foreign program, without secrets. They stay the same while the fault does.
+    package var detail: String
+
+    package init(fault: ConnectionFault, detail: String = "") {
+        self.fault = fault
+        self.detail = detail
+    }
+
+    package static let detailBytes = 200
+}
+
+/// The state of one connection. It is a part of the server's facts.
+package struct ConnectionReport: Hashable, Sendable {
+    package var location: String
+    /// Nil if the connection works.
+    package var failure: ConnectionFailure?
+    /// The working paths to a LUN. 0 for other storage.
+    package var paths: Int
+    /// The paths that the server has had, and at least one for each portal.
+    package var expectedPaths: Int
+
+    package init(location: String, failure: ConnectionFailure? = nil, paths: Int = 0, expectedPaths: Int = 0) {
+        self.location = location
+        self.failure = failure
+        self.paths = paths
+        self.expectedPaths = expectedPaths
+    }
+}
+
+/// What a server reports about its connections.
+package struct ConnectionFacts: Hashable, Sendable {
+    /// The name of its iSCSI initiator. Empty if it has none.
+    package var initiator: String
+    /// Sorted by location. A connection is missing until its first attempt has ended.
+    package var reports: [ConnectionReport]
+
+    package init(initiator: String = "", reports: [ConnectionReport] = []) {
+        self.initiator = initiator
+        self.reports = reports
+    }
+
+    var listedBytes: Int {
+        reports.reduce(initiator.utf8.count) { $0 + $1.location.utf8.count + ($1.failure?.detail.utf8.count ?? 0) + 64 }
+    }
+}
