@@ -75,6 +75,25 @@ struct NFSServerTests {
 }
 
 struct LeaseDevicesTests {
+    @Test("on block storage each beat needs the mark of the repository and its owner")
+    func checksMark() throws {
+        let scene = try Scene()
+        var device = SlotDevice(secret: { [1] })
+        device.root = scene.path
+        let place = SlotPlace.repository(RepositoryPlace(kind: .san, location: "36", identity: scene.identity))
+        let file = URL(filePath: scene.path + place.path)
+        try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+        let slots = Data(count: Int(SlotVolume.markOffset))
+        #expect(SlotLayout.size <= slots.count)
+
+        try (slots + Data(SlotVolume.mark(repository: scene.identity, pool: scene.owner.pool))).write(to: file)
+        _ = try device.beat(scene.beat, place: place, slot: 1)
+        #expect(try device.read(place, count: 2, of: scene.owner.pool)[1] == .beat(scene.beat))
+
+        try (slots + Data(SlotVolume.mark(repository: scene.identity, pool: PoolID(high: 9, low: 9)))).write(to: file)
+        #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: place, slot: 1) }
+    }
+
     @Test("the master sees an appeal, and the holder sees an intent")
     func appeals() throws { try Scene().checkAppeals(of: SlotDevice(secret: { [1] })) }
 

@@ -7,74 +7,41 @@ import Testing
 
 @testable import VolumeStorage
 
-/// Each test runs on both engines.
+/// A test with a kind runs on each engine.
 @Suite("The owners of files and repositories")
 struct OwnershipTests {
-    private struct World {
-        let scene: Scene
-        let lvm: StandInLVM?
-        let storage: VolumeStorage
-        /// The agent of another pool.
-        let other: VolumeStorage
-
-        init(_ kind: RepositoryKind) async throws {
-            scene = try await Scene()
-            let lvm = kind == .thinPool ? try StandInLVM() : nil
-            self.lvm = lvm
-            storage = Scene.storage { lvm?.settings(&$0) }
-            other = Scene.storage(pool: 9) { lvm?.settings(&$0) }
-            await perform(.prepare(place), 1)
-        }
-
-        var place: RepositoryPlace { lvm?.place ?? scene.place }
-
-        func volume(_ name: String, number: UInt64 = 1) -> VolumePlace {
-            lvm?.volume(name, number: number) ?? scene.volume("disks/\(name)", number: number)
-        }
-
-        func path(_ name: String) -> String { lvm.map { "\($0.folder.path)/vg0/\(name)" } ?? scene.path("disks/\(name)") }
-
-        func plant(_ name: String) {
-            write("PRECIOUS", to: path(name))
-            if let lvm { write("8||0.00|thin\n", to: "\(lvm.folder.path)/volumes/\(name)") }
-        }
-
-        @discardableResult
-        func perform(_ operation: StorageOperation, _ job: UInt64, _ number: Int = 1, by storage: VolumeStorage? = nil) async
-            -> StorageOperationResult
-        {
-            await (storage ?? self.storage).perform(operation, as: attempt(job, number), progress: { _ in })
-        }
-    }
-
     @Test("a foreign file is neither replaced, enlarged nor deleted, until it is adopted", arguments: RepositoryKind.allCases)
     func keepsForeignFile(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
         let volume = world.volume("ledger")
-        world.plant("ledger")
+        try world.plant("ledger")
 
         #expect(await world.perform(.create(volume, size: Mebibytes(4)), 5).cause != nil)
-        #expect(await world.perform(.resize(volume, to: Mebibytes(4)), 6).cause != nil)
+        #expect(await world.perform(.resize(volume, to: Mebibytes(8)), 6).cause != nil)
         #expect(await world.perform(.delete(volume), 7) == .done(StorageFindings(isFileKept: true)))
-        #expect(read(world.path("ledger")) == "PRECIOUS")
+        #expect(try world.text(of: "ledger") == "PRECIOUS")
         await world.perform(.adopt(volume), 8)
         #expect(await world.perform(.delete(volume), 9) == .done(StorageFindings()))
-        #expect(!exists(world.path("ledger")))
+        #expect(try world.engine.missing(among: [volume.file]) == [volume.file])
     }
 
     @Test("a task that finds a foreign file after a crash leaves no draft", arguments: RepositoryKind.allCases)
     func leavesNoDraft(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
         _ = try world.storage.engine(for: world.place).makeDraft(world.volume("web").file, as: attempt(5), bytes: 1, sharing: nil)
-        world.plant("web")
+        try world.plant("web")
 
         #expect(await world.perform(.create(world.volume("web"), size: Mebibytes(4)), 5, 2).cause != nil)
-        #expect((world.lvm?.volumes ?? world.scene.names()) == ["web"])
+        // An engine does not list its drafts. But on shared block storage each one has a device.
+        var names = try world.engine.activeFiles()
+        if let thin = world.fixture as? ThinPoolFixture { names = thin.lvm.volumes }
+        if kind.hasFiles { names = try FileManager.default.contentsOfDirectory(atPath: world.place.path(of: "disks")) }
+        #expect(names == ["web"])
     }
 
     @Test("a recovered pool does not take the work of a lost task with the same number for its own", arguments: RepositoryKind.allCases)
     func tellsHistoriesApart(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
         await world.perform(.create(world.volume("web", number: 1), size: Mebibytes(4)), 5)
 
         #expect(await world.perform(.create(world.volume("web", number: 2), size: Mebibytes(4)), 5).cause != nil)
@@ -82,7 +49,7 @@ struct OwnershipTests {
 
     @Test("another pool sees a repository only after a takeover, and the first one then loses it", arguments: RepositoryKind.allCases)
     func hasOneOwner(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
         for (number, name) in [(UInt64(1), "web"), (2, "old")] {
             await world.perform(.create(world.volume(name, number: number), size: Mebibytes(4)), 5)
         }
@@ -101,8 +68,8 @@ struct OwnershipTests {
 
     @Test("a deleted disk comes back with its data, once", arguments: RepositoryKind.allCases)
     func restores(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
-        world.plant("web")
+        let world = try await EngineWorld(kind)
+        try world.plant("web")
         await world.perform(.adopt(world.volume("web")), 5)
         await world.perform(.delete(world.volume("web")), 6)
 
@@ -110,7 +77,7 @@ struct OwnershipTests {
             #expect(await world.perform(.restore(world.volume("back", number: 2), entry: "7-1-web"), 7, number).cause == nil)
         }
 
-        #expect(read(world.path("back")) == "PRECIOUS")
+        #expect(try world.text(of: "back") == "PRECIOUS")
         for entry in ["7-1-web", "../disks/back", ""] {
             #expect(await world.perform(.restore(world.volume("more", number: 3), entry: entry), 8).cause != nil)
         }
@@ -118,7 +85,7 @@ struct OwnershipTests {
 
     @Test("descriptions are read back as they were stored", arguments: RepositoryKind.allCases)
     func keepsDescriptions(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
 
         try await world.storage.store(["a.cfg": "one", "b.cfg": "two"], in: world.place)
         try await world.storage.store(["a.cfg": nil, "c.cfg": "three"], in: world.place)
@@ -129,10 +96,10 @@ struct OwnershipTests {
 
     @Test("a thin pool keeps its former descriptions if a write was torn")
     func survivesTornDescriptions() async throws {
-        let world = try await World(.thinPool)
+        let world = try await EngineWorld(.thinPool)
         for text in ["first", "second"] { try await world.storage.store(["a.cfg": text], in: world.place) }
 
-        let path = world.path(DescriptionVolume.name)
+        let path = "\(world.storage.settings.devices)/vg0/\(DescriptionVolume.name)"
         try OpenFile(descriptor: open(path, O_RDWR), path: path).write([1], at: 4_100)
 
         #expect(try await world.storage.descriptions(in: world.place) == ["a.cfg": "first"])
@@ -175,7 +142,7 @@ struct OwnershipTests {
 
     @Test("the file of an earlier disk with the same name is not copied", arguments: RepositoryKind.allCases)
     func refusesOutdatedFile(kind: RepositoryKind) async throws {
-        let world = try await World(kind)
+        let world = try await EngineWorld(kind)
         await world.perform(.create(world.volume("web"), size: Mebibytes(4)), 5)
 
         #expect(
@@ -183,21 +150,21 @@ struct OwnershipTests {
                 != nil)
     }
 
-    @Test("a snapshot that was interrupted makes all its clones again")
-    func repeatsSnapshot() async throws {
-        let world = try await World(.thinPool)
-        for name in ["a", "b"] { world.plant(name) }
+    @Test("a snapshot that was interrupted makes all its clones again", arguments: RepositoryKind.allCases)
+    func repeatsSnapshot(kind: RepositoryKind) async throws {
+        let world = try await EngineWorld(kind)
+        for name in ["a", "b"] { try world.plant(name) }
         let clones = [(UInt64(2), "a"), (3, "b")].map { number, name in
-            VolumeClone(world.volume("\(name)2", number: number), of: world.volume(name), size: .zero, isInUse: false)
+            VolumeClone(world.volume("\(name)2", number: number), of: world.volume(name), size: Mebibytes(4), isInUse: false)
         }
         // The first attempt has named only the second clone.
         await world.perform(.snapshot([clones[1]]), 5, 1)
-        for name in ["a", "b"] { write("later", to: world.path(name)) }
+        for name in ["a", "b"] { try world.put("later", into: name) }
 
         #expect(await world.perform(.snapshot(clones), 5, 2).cause == nil)
-        write("latest", to: world.path("b"))
+        try world.put("latest", into: "b")
         #expect(await world.perform(.snapshot([clones[1]]), 5, 3).cause == nil)
 
-        #expect([read(world.path("a2")), read(world.path("b2"))] == ["later", "later"])
+        #expect(try [world.text(of: "a2"), world.text(of: "b2")] == ["later", "later"])
     }
 }

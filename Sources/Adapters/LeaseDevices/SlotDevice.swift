@@ -33,6 +33,8 @@ package struct SlotDevice: Sendable {
     private let isReachable: @Sendable () -> Bool
     private let readMounts: @Sendable () -> String
     private let signer: SlotSigner
+    /// The folder that is used as `/` for the devices of repositories.
+    package var root = ""
 
     /// - Parameters:
     ///   - secret: returns a secret that all servers of the pool have, and nobody else. Nil if it cannot be read now.
@@ -123,6 +125,13 @@ package struct SlotDevice: Sendable {
     private func open(_ place: SlotPlace, of pool: PoolID, _ flags: Int32) throws(SlotFault) -> SlotArea {
         guard isReachable() else { throw .system(code: ENETUNREACH) }
         guard case .repository(let repository) = place else { return try SlotArea(in: AT_FDCWD, place.path, flags & ~O_CREAT) }
+        guard repository.kind.hasFiles else {
+            // The number of a device can belong to another volume by now.
+            let area = try SlotArea(in: AT_FDCWD, root + place.path, flags & ~O_CREAT)
+            let mark = SlotVolume.mark(repository: repository.identity, pool: pool)
+            guard try area.read(mark.count, at: Int(SlotVolume.markOffset)) == mark else { throw .wrongStorage }
+            return area
+        }
         let folder = Glibc.open(repository.location, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard folder >= 0 else { throw .system(code: errno) }
         defer { close(folder) }

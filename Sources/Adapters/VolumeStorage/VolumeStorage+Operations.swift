@@ -17,6 +17,8 @@ extension VolumeStorage {
     package func perform(
         _ operation: StorageOperation, as attempt: StorageAttempt, progress: @escaping @Sendable (Int) -> Void
     ) async -> StorageOperationResult {
+        let held = await holdDevices(of: operation)
+        defer { active.release(held) }
         do throws(StorageStop) { return .done(try await carryOut(operation, attempt, progress)) } catch {
             switch error {
             case .cancelled: return .cancelled
@@ -185,7 +187,8 @@ extension VolumeStorage {
                 let original = try source.open(original.file)
                 let length = try original.length()
                 guard length <= size.bytes else { throw StorageStop.tooLarge(original.path, bytes: length) }
-                try work.engine.requireSpace(for: original.status().allocatedBytes)
+                // A thick draft has its space already.
+                if !repository.kind.isThick { try work.engine.requireSpace(for: original.status().allocatedBytes) }
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
                 // The pool may have expected a clone, or may not know the writer.
                 let resting = try RestingDisk(original)

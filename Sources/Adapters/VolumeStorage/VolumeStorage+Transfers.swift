@@ -91,7 +91,7 @@ extension VolumeStorage {
 
     private func fileEngine(_ work: Work) throws(StorageStop) -> any FileEngine {
         guard let engine = work.engine as? any FileEngine else {
-            throw .other("An LVM thin pool can store only disks. For ISO files and OVA files, choose a repository that is a folder.")
+            throw .other("Block storage can store only finished volumes. For uploads and downloads, choose a repository that is a folder.")
         }
         return engine
     }

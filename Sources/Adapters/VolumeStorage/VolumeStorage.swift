@@ -42,6 +42,7 @@ package final class VolumeStorage: VolumePort {
     private let binSizes = BinSizes()
     let guests: GuestDevices?
     let moments: Moments
+    let active = ActiveVolumes()
     let san: any StorageDriver
     let ceph: any StorageDriver
     /// Starts of machines wait for these threads, so no copy may use them up.
@@ -74,6 +75,7 @@ package final class VolumeStorage: VolumePort {
     /// Looks after the devices of guests until the task is cancelled. The first look resumes and thaws what a killed agent has left.
     package func tendGuestDevices() async {
         repeat {
+            sweepDevices()
             do {
                 if let guests { try await threads.run { (_) throws(StorageStop) in guests.tend() } }
                 threads.begin { () throws(StorageStop) in self.moments.guardSpace() }
@@ -171,6 +173,8 @@ package final class VolumeStorage: VolumePort {
 
     package func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError) {
         let engine = engine(for: place)
+        let held = await active.hold([], in: place)
+        defer { active.release(held) }
         // Without a time limit, because a later call must not overtake this one.
         do throws(StorageStop) { try await threads.run { (_) throws(StorageStop) in try engine.store(descriptions) } } catch {
             throw error.failure
@@ -181,6 +185,8 @@ package final class VolumeStorage: VolumePort {
         _ place: RepositoryPlace, _ work: @escaping @Sendable (any StorageEngine) throws(StorageStop) -> Value
     ) async throws(VolumeError) -> Value {
         let engine = engine(for: place)
+        let held = await active.hold([], in: place)
+        defer { active.release(held) }
         do throws(StorageStop) {
             return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in try work(engine) }
         } catch { throw error.failure }
@@ -221,6 +227,8 @@ package final class VolumeStorage: VolumePort {
 
     package func texts(of files: [String], in place: RepositoryPlace) async throws(VolumeError) -> [String: String] {
         let engine = engine(for: place)
+        let held = await active.hold(files, in: place)
+        defer { active.release(held) }
         do throws(StorageStop) {
             return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in
                 var texts: [String: String] = [:]

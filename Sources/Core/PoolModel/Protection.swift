@@ -66,7 +66,7 @@ package enum SlotChoice: String, Hashable, Sendable, CaseIterable {
 
 /// The shared storage on which servers renew their leases. A server may use it only while it sees this identity there.
 package enum SlotPlace: Hashable, Sendable {
-    /// A file in a folder repository.
+    /// A file in a folder, or the `SlotVolume` of block storage.
     case repository(RepositoryPlace)
     /// A block device for the slots alone. `identity` is that of its `StorageRoot`.
     case device(path: String, identity: String)
@@ -74,7 +74,7 @@ package enum SlotPlace: Hashable, Sendable {
     /// The file or the device. The path is the same on all servers.
     package var path: String {
         switch self {
-        case .repository(let place): place.path(of: ".ovm-leases")
+        case .repository(let place): place.path(of: SlotVolume.name)
         case .device(let path, _): path
         }
     }

@@ -83,6 +83,7 @@ package actor AgentLoop {
             group.addTask { await self.wantFactsAgain() }
             group.addTask { await self.useCertificates() }
             group.addTask { await self.diskGuard?.watch() }
+            group.addTask { await self.diskGuard?.activation.follow() }
             let outcome = await self.awaitEnd()
             group.cancelAll()
             self.callQueue.finish()

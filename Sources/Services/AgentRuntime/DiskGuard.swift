@@ -11,10 +11,16 @@ struct DiskGuard: Sendable {
     private static let pause = Duration.seconds(2)
     /// The time after which `watch` looks at unchanged machines again, because links can change.
     private static let review = Duration.seconds(600)
+    /// The time for which a start waits for storage that the pool has attached. Afterwards another server may have more luck.
+    private static let patience = Duration.seconds(300)
+    /// A check that fails after so long has met a time limit.
+    private static let slowness = Duration.seconds(20)
 
     let server: ServerID
     let pool: any PoolGateway
     let volumes: any VolumePort
+
+    var activation: VolumeActivation { VolumeActivation(server: server, pool: pool, volumes: volumes) }
 
     /// Returns the result of a call that must not be carried out. Nil if it may be.
     func refusal(of call: OutsideCall) async -> AgentInput? {
@@ -27,7 +33,19 @@ struct DiskGuard: Sendable {
             do throws(VolumeError) { try await requireUnused(place) } catch {
                 return .storageEnded(attempt, .failed(cause: .foreign(error.message)))
             }
+        case .store(let attempt, .prepare(let place), _), .store(let attempt, .takeOver(let place, _), _):
+            if let cause = await connect(place) { return .storageEnded(attempt, .failed(cause: cause)) }
         default: break
+        }
+        return nil
+    }
+
+    /// Connects the storage of a new repository, if it has a source. Returns the cause of a failure.
+    private func connect(_ place: RepositoryPlace) async -> Message? {
+        let answer = await pool.read(.stale) { state, _ in state.repositories.values.first { $0.place == place }?.connection }
+        guard case .value(let connection?, _) = answer else { return nil }
+        do throws(ConnectionFailure) { try await volumes.connect(connection) } catch {
+            return error.message(address: connection.source.description)
         }
         return nil
     }
@@ -37,18 +55,65 @@ struct DiskGuard: Sendable {
     private func claimDisks(of operation: DomainOperation) async throws(VolumeError) {
         switch operation {
         case .createPaused(let specification) where !specification.requirements.disks.isEmpty:
-            let state = try await state()
-            try await probeRepositories(of: specification, in: state)
-            try await claim(specification.requirements.disks, of: specification.ownership.machine, in: state)
-        case .receiveDomain(let specification, _) where !specification.requirements.disks.isEmpty:
+            try await prepareStart(of: specification)
+        case .receiveDomain(let specification, let transfer) where !specification.requirements.disks.isEmpty:
             try requirePlainFiles(try await targets(of: specification.requirements.diskPaths), try await state())
+            // A disk that travels gets its device when it arrives.
+            let travelling = Set(transfer.disks.flatMap { [$0.original.path, $0.copy.path] })
+            let staying = specification.requirements.disks.filter { !travelling.contains(StoragePath.normalized($0.path)) }
+            try await activation.activate(staying, forNew: nil, in: try await state())
         case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
             let state = try await state()
             for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
-                try await claim(machine.openDisks.added(to: machine.requirements.disks), of: machine.id, in: state)
+                let added = machine.openDisks.added(to: machine.requirements.disks)
+                try await claim(added, of: machine.id, in: state)
+                try await activation.activate(added, forNew: machine, in: state)
             }
         default: break
         }
+    }
+
+    /// A filer that has restarted opens no file for 90 s. That is no failure of the start.
+    private func prepareStart(of specification: DomainSpecification) async throws(VolumeError) {
+        let disks = specification.requirements.disks
+        let end = ContinuousClock.now + Self.patience
+        while true {
+            let state = try await self.state()
+            let began = ContinuousClock.now
+            do throws(VolumeError) {
+                try await probeRepositories(of: specification, in: state)
+                try await claim(disks, of: specification.ownership.machine, in: state)
+                return try await activation.activate(disks, forNew: starting(specification, in: state), in: state)
+            } catch {
+                let homes = disks.compactMap { state.volumes.at($0.path) }.compactMap { state.repositories[$0.repository] }
+                let places = homes.filter { $0.source != nil }.map(\.place)
+                let isSlow = error.kind == .interrupted || ContinuousClock.now - began >= Self.slowness
+                guard !places.isEmpty, isSlow || !volumes.silent(among: places).isEmpty,
+                    try await awaitAnswer(of: places, for: specification, until: end)
+                else { throw error }
+            }
+        }
+    }
+
+    /// Returns false if the time is over, or if nobody wants the start any more.
+    private func awaitAnswer(of places: [RepositoryPlace], for specification: DomainSpecification, until end: ContinuousClock.Instant)
+        async throws(VolumeError) -> Bool
+    {
+        repeat {
+            do { try await Task.sleep(for: Self.pause) } catch { return false }
+            let state = try await self.state()
+            guard ContinuousClock.now < end, let machine = starting(specification, in: state) else { return false }
+            if case .stop? = machine.placement?.order?.action { return false }
+        } while !volumes.silent(among: places).isEmpty
+        return true
+    }
+
+    /// The machine, if this is the first domain of its present placement.
+    private func starting(_ specification: DomainSpecification, in state: PoolState) -> VirtualMachine? {
+        guard let machine = state.machines[specification.ownership.machine], let placement = machine.placement,
+            placement.epoch == specification.ownership.epoch, !placement.isStarted
+        else { return nil }
+        return machine
     }
 
     /// Storage first: in a pool with leases, a machine whose server was lost starts only on storage that has taken a newer write.

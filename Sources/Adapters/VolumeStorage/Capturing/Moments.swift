@@ -75,7 +75,10 @@ final class Moments: Sendable {
         if source.volume == nil, !source.isInUse, guests?.writer(of: source.path) != nil {
             throw .other("A running machine writes to \(source.path). Stop that machine (`ovm vm stop`), then try again.")
         }
-        guard let guests, let device else { return try RestingDisk(file) }
+        guard let guests, let device else {
+            guard let (place, engine) = source.volume, place.repository.kind.needsActivation else { return try RestingDisk(file) }
+            return try SharedRestingDisk(file, of: place, engine)
+        }
         return try MapperSnapshot(of: file, on: device, guests, token: token, folder: settings.captureFolder)
     }
 

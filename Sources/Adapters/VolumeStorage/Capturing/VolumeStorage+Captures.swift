@@ -5,6 +5,11 @@ import Synchronization
 
 extension VolumeStorage: CapturePort {
     package func capture(_ request: CaptureRequest) async throws(VolumeError) -> any Capture {
+        var places: [VolumePlace] = []
+        for case .volume(let place) in request.disks { places.append(place) }
+        // Afterwards each image has its device open.
+        let held = await active.hold(places)
+        defer { active.release(held) }
         do throws(StorageStop) {
             return try await threads.run { (stop) throws(StorageStop) in
                 let sources = try request.disks.map { (disk) throws(StorageStop) in try self.source(disk, request) }

@@ -81,9 +81,13 @@ struct DiskCopy {
         guard read == count else { throw .other("\(source.path) became shorter during the copy. Try again when the file is not in use.") }
         var begin = 0
         while begin < count {
-            let unit = UnsafeRawBufferPointer(rebasing: buffer[begin..<min(begin + Self.unit, count)])
-            if !Self.isZero(unit) { try target.write(unit, at: offset + Int64(begin)) }
-            begin += unit.count
+            // Neighbours are written together, because each direct write waits for the storage.
+            var end = begin
+            while end < count, !Self.isZero(UnsafeRawBufferPointer(rebasing: buffer[end..<min(end + Self.unit, count)])) {
+                end = min(end + Self.unit, count)
+            }
+            try target.write(UnsafeRawBufferPointer(rebasing: buffer[begin..<end]), at: offset + Int64(begin))
+            begin = end + Self.unit
         }
     }
 

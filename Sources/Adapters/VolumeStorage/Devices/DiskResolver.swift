@@ -108,7 +108,10 @@ struct DiskResolver {
         return DiskPart(disk).inner(group).inner("volume \(uuid.dropFirst(36).prefix(32))")
     }
 
-    private func parts(ofDisk folder: String) -> [DiskPart] {
+    func parts(ofDisk folder: String) -> [DiskPart] {
+        // An image of Ceph has no WWN. Its parent in sysfs is the folder in /sys/bus/rbd/devices.
+        let image = ["cluster_fsid", "pool_id", "image_id"].compactMap { SystemFile.line("\(folder)/device/\($0)") }
+        if image.count == 3 { return [DiskPart("ceph " + image.joined(separator: " "))] }
         let identity = SystemFile.line("\(folder)/device/wwid") ?? SystemFile.line("\(folder)/wwid")
         if let identity, StorageDevices.isUnique(identity) { return [DiskPart("disk \(identity)")] }
         return [

@@ -6,8 +6,10 @@ final class OpenFile: Sendable {
     let descriptor: Int32
     /// The path for messages and for other programs.
     let path: String
+    private let isDirect: Bool
 
-    init(descriptor: Int32, path: String) {
+    init(descriptor: Int32, path: String, isDirect: Bool = false) {
+        self.isDirect = isDirect
         self.descriptor = descriptor
         self.path = path
     }
@@ -35,6 +37,11 @@ final class OpenFile: Sendable {
 
     /// Writes all bytes at `offset`.
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(StorageStop) {
+        if isDirect, !Self.isAligned(bytes, at: offset) { return try writeUnaligned(bytes, at: offset) }
+        try writePlainly(bytes, at: offset)
+    }
+
+    func writePlainly(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(StorageStop) {
         var done = 0
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
@@ -49,6 +56,11 @@ final class OpenFile: Sendable {
     ///
     /// - Returns: the number of bytes, which is less than the buffer's only at the end of the file.
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(StorageStop) -> Int {
+        if isDirect, !Self.isAligned(UnsafeRawBufferPointer(buffer), at: offset) { return try readUnaligned(into: buffer, at: offset) }
+        return try readPlainly(into: buffer, at: offset)
+    }
+
+    func readPlainly(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(StorageStop) -> Int {
         var done = 0
         while done < buffer.count {
             let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])

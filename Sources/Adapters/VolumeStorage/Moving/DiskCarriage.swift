@@ -8,13 +8,19 @@ extension VolumeStorage: DiskCarrier {
         _ disk: DiskTransfer, over link: DiskLink, progress: @escaping @Sendable (Int) -> Void,
         meanwhile: @Sendable () async -> DomainOperationResult
     ) async -> DomainOperationResult {
-        await carry(link) { tunnel in
+        let held = await active.hold([disk.original])
+        defer { active.release(held) }
+        return await carry(link) { tunnel in
             await DiskSender(storage: self, disk: disk, tunnel: tunnel, progress: progress).send(meanwhile)
         }
     }
 
     package func receive(_ disk: DiskTransfer, over link: DiskLink) async -> DomainOperationResult {
-        await carry(link) { tunnel in await tunnel.attempt { try await DiskReceiver(storage: self, disk: disk, tunnel: tunnel).receive() } }
+        let held = await active.hold([disk.copy])
+        defer { active.release(held) }
+        return await carry(link) { tunnel in
+            await tunnel.attempt { try await DiskReceiver(storage: self, disk: disk, tunnel: tunnel).receive() }
+        }
     }
 
     private func carry(_ link: DiskLink, _ work: (DiskTunnel) async -> Void) async -> DomainOperationResult {
@@ -160,6 +166,7 @@ private struct DiskReceiver: Sendable {
         let engine = storage.engine(for: disk.copy.repository)
         let work = VolumeStorage.Work(engine: engine, volume: disk.copy, attempt: disk.attempt) { _ in }
         _ = try await storage.create(work, disk.size, holding: receiveLength())
+        do throws(VolumeError) { try await storage.activate(disk.copy, for: .migrationTarget) } catch { throw StorageStop.failed(error) }
         await withDiscardingTaskGroup { group in
             group.addTask {
                 await tunnel.attempt { try await storage.threads.run { (stop) throws(StorageStop) in try serve(engine, stop) } }

@@ -1,3 +1,4 @@
+import AgentPorts
 import Glibc
 import PoolModel
 
@@ -72,6 +73,7 @@ struct LocalMove {
     ) throws(StorageStop) -> GuestMirror {
         let source = storage.engine(for: original.repository)
         try source.requireSound(original, of: storage.pool)
+        try work.engine.activate(work.file, for: .migrationTarget)
         let (from, file) = (try source.open(original.file), try work.engine.open(work.file))
         // The engine has followed no link to this file.
         let descriptor = open("/proc/self/fd/\(file.descriptor)", O_RDWR | O_CLOEXEC)
@@ -80,7 +82,7 @@ struct LocalMove {
         let copy = try writable.status().isFile ? try LoopDevices.attach(writable) : writable
         defer { withExtendedLifetime((file, copy)) {} }
         let mirror = try GuestMirror(of: original.path, to: copy, among: guests, system: storage.settings.system)
-        try work.engine.requireSpace(for: mirror.bytesToCopy(of: from))
+        if !work.volume.repository.kind.isThick { try work.engine.requireSpace(for: mirror.bytesToCopy(of: from)) }
         try mirror.begin(from, stop)
         return mirror
     }

@@ -15,7 +15,9 @@ extension XenHypervisor {
             let plan = try disk(operation, of: isHVM ? .hvm : .pv, released, what)
             if !plan.isLeftOut { try attach(plan, domain, what, context) }
         case .insertMedium, .ejectMedium:
-            let disk = LibxlDisk(try disk(operation, of: .hvm, released, what), library: library)
+            let plan = try self.disk(operation, of: .hvm, released, what)
+            if operation.kind == .insertMedium { try requireFile(plan, what) }
+            let disk = LibxlDisk(plan, library: library)
             if operation.kind == .insertMedium { try requireServed(disk, domain, what, context) }
             try context.require(library.libxl.libxl_cdrom_insert(context.handle, domain, disk.pointer, nil), what)
         case .detachDisk: try detachDisk(operation, domain, what, context)
@@ -137,6 +139,17 @@ extension XenHypervisor {
             reason: """
                 The drive was empty when the virtual machine started. Because of a bug in QEMU, inserting a CD now would crash the \
                 machine. Stop the machine, then insert the CD.
+                """)
+    }
+
+    /// libxl hands QEMU a new medium as a descriptor, and QEMU takes only a regular file in that way. libxl would eject the old one first.
+    private func requireFile(_ plan: DiskPlan, _ what: String) throws(XenFailure) {
+        guard let path = plan.path, DiskCache.isBlockDevice(path) else { return }
+        throw XenFailure(
+            what,
+            reason: """
+                QEMU cannot take a CD from block storage while it runs. Stop the machine (`ovm vm stop`), then insert the CD. Or move \
+                the ISO file to a repository in a folder (`ovm disk move`).
                 """)
     }
 
