@@ -102,6 +102,7 @@ package final class PoolAPI: Sendable {
         SessionHandlers.routes,
         SignOnHandlers.routes,
         SnapshotHandlers.routes,
+        StorageSearch.routes,
         TagHandlers.routes,
         TaskHandlers.routes,
         TemplateHandlers.routes,

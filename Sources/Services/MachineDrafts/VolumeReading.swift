@@ -125,11 +125,13 @@ package struct VolumeReading: Hashable, Sendable {
         // A copy beside its original may be a clone, which needs no time and no space.
         var home: RepositoryID?
         var size = Mebibytes.zero
+        var isFile = false
         switch self.origin {
         case .known(let known):
             origin = known
             if case .empty(let amount) = known { size = amount }
             if case .upload(let bytes, _) = known { size = Mebibytes(Int(bytes / 1_048_576) + 1) }
+            isFile = kind == .iso || kind == .package
         case .copy(let name, let wanted):
             let original = try state.volume(atPath: name)
             (origin, home) = (.copy(of: .numbered(original.id), size: wanted), original.repository)
@@ -141,7 +143,7 @@ package struct VolumeReading: Hashable, Sendable {
         }
         let known = repository ?? home.map { .numbered($0) }
         let place: RepositoryReference
-        if let known { place = known } else { place = .numbered(try state.repository(for: size).id) }
+        if let known { place = known } else { place = .numbered(try state.repository(for: size, kind: kind, needsFolder: isFile).id) }
         var definition = VolumeDefinition(name: name, kind: kind, repository: place, origin: origin, group: group)
         // A package has the disks of a machine, so that of a manager is not for everybody either.
         (definition.isRaw, definition.isPrivate) = (isRaw, kind == .package)

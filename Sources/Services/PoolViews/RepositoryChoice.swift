@@ -8,8 +8,20 @@ extension PoolView {
     /// can then run on several servers. Of these, it has the most free space.
     ///
     /// If the volume fits nowhere, this returns the roomiest one, and the state machine refuses the volume with the figures.
-    package func repository(for size: Mebibytes) throws(APIRefusal) -> Repository {
-        let candidates = repositories.filter { $0.job == nil }.compactMap { repository in
+    ///
+    /// - Parameter needsFolder: whether the volume arrives as a file, by an upload or a download.
+    package func repository(for size: Mebibytes, kind: VolumeKind = .disk, needsFolder: Bool = false) throws(APIRefusal) -> Repository {
+        let fitting = repositories.filter { repository in
+            guard repository.place.kind.hasFiles || !needsFolder else { return false }
+            return kind == .iso || kind == .package || repository.source?.kind.takesDisks != false
+        }
+        guard repositories.isEmpty || !fitting.isEmpty else {
+            let cause = needsFolder ? "A file needs a folder repository, and the pool has none for it." : "An SMB share takes no disks."
+            throw APIRefusal(
+                .conflict, cause: cause,
+                remedy: RemedyDocument("Add a folder of a server as a repository", command: "storage create /OVS", action: "storage-add"))
+        }
+        let candidates = fitting.filter { $0.job == nil }.compactMap { repository in
             space(of: repository).map { (repository: repository, space: $0, isShared: servers(seeing: repository).count > 1) }
         }.sorted { left, right in
             guard left.isShared == right.isShared else { return left.isShared }

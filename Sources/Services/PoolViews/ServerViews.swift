@@ -85,6 +85,7 @@ extension ServerDocument {
             unmanagedDomains: server.unmanagedDomains.isEmpty ? nil : Self.unmanagedDomains(of: server, state))
         (isVoter, remedy) = (voters?.contains(server.id), blocked?.remedy)
         lease = ServerLeaseDocument(server, state)
+        if state.isComplete, let known = server.facts?.connections.initiator, !known.isEmpty { initiator = known }
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
         let (reasons, away) = (server.maintenance.rebootReasons, state.machines(awayFrom: server))

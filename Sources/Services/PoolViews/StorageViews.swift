@@ -44,6 +44,20 @@ extension RepositoryDocument {
         allocatedMiB = space?.allocated.count
         overcommitPercent = repository.overcommitPercent
         binMiB = space?.binned.count
+        guard state.isComplete, let known = repository.source else { return }
+        source = known.description
+        portals = known.kind == .san && !known.hosts.isEmpty ? known.hosts : nil
+        lockedBy = repository.lock.flatMap { state.server($0.server)?.name.text }
+        let up = state.activeServers.filter { $0.isSessionOpen && $0.isReachable }.sorted { $0.name < $1.name }
+        connections = up.compactMap { server -> StorageConnectionDocument? in
+            let reports = server.facts?.connections.reports ?? []
+            guard let report = reports.first(where: { $0.location == repository.place.location }) else { return nil }
+            let finding = report.failure.map { FindingDocument($0.message(address: known.description)) }
+            let hasPaths = report.expectedPaths > 0
+            return StorageConnectionDocument(
+                server: server.name.text, fault: report.failure?.fault.rawValue, cause: finding.map { $0.cause.followed(by: $0.remedy) },
+                paths: hasPaths ? report.paths : nil, expectedPaths: hasPaths ? report.expectedPaths : nil)
+        }
     }
 }
 

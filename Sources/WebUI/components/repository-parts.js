@@ -10,6 +10,7 @@ import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { useConfirmation } from "./host-settings.js";
 import { networkOption, useNetworks } from "./network-parts.js";
 import { GroupField } from "./owner-fields.js";
+import { ConnectionsDialog, SourceDialog } from "./storage-source.js";
 import { PAGE_ROWS, Table } from "./table.js";
 
 /**
@@ -244,7 +245,9 @@ export function RepositoryMenu({ repository, isHidden }) {
     ["Deleted disks", "trash", () => setShown([BinDialog])],
     ["Check files", "done", () => setShown([CheckDialog])],
     ["Rename", "edit", () => setShown([RenameDialog])],
-    ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
+    repository.source !== undefined && ["Connections", "storage", () => setShown([ConnectionsDialog])],
+    repository.source !== undefined && mayAct(session, "administrator") && ["Change access", "edit", () => setShown([SourceDialog])],
+    repository.kind !== "san" && ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
     mayAct(session, "administrator") && ["Adopt content", "plus", () => setShown([AdoptionDialog])],
     menuItem("remove-repository", () => attempt("remove-repository", [repository.name], remove)),
   ];

@@ -51,7 +51,7 @@ export function MoveDialog({ volume, view, onTask, onClose }) {
     onTask((await request("POST", `/volumes/${part(volume.name)}/move`, { body: { repository: String(form.get("repository")) } })).task.id);
   return html`
     <${FormDialog} title=${`Move ${volume.name}`} action="Move" isDisabled=${!reachable.length} onClose=${onClose} onSubmit=${send}>
-      <p>The disk is in repository ${volume.repository}. ${!others.length && "The pool has no other repository that is ready."}</p>
+      <p>The ${volume.kind === "iso" ? "ISO file" : "disk"} is in repository ${volume.repository}. ${!others.length && "The pool has no other repository that is ready."}</p>
       ${reachable.length > 0 && html`
         <${Field}
           label="To repository"

@@ -12,7 +12,8 @@ import { useConfirmation } from "../components/host-settings.js";
 import { RepositoryField } from "../components/owner-fields.js";
 import { PAGE_ROWS, Table } from "../components/table.js";
 
-const ADDRESSES = "A folder that all servers see, such as /mnt/backup. Or sftp://USER@HOST/FOLDER, or s3:https://HOST/BUCKET.";
+const ADDRESSES = "A folder that all servers see, such as /mnt/backup. Or nfs://HOST/EXPORT, smb://HOST/SHARE, " +
+  "sftp://USER@HOST/FOLDER, or s3:https://HOST/BUCKET.";
 const CREDENTIALS = /** @type {const} */ (["accessKeyID", "secretAccessKey", "region", "caCertificate", "privateKey"]);
 
 /**
@@ -21,6 +22,12 @@ const CREDENTIALS = /** @type {const} */ (["accessKeyID", "secretAccessKey", "re
  */
 function Credentials({ address, isNew }) {
   const kept = isNew ? undefined : "Leave it empty to keep the stored one.";
+  if (address.startsWith("smb:")) {
+    return html`
+      <${Field} label="User" name="user" help=${kept} />
+      <${Field} label="Password" name="password" type="password" autocomplete="new-password" help=${kept} />
+    `;
+  }
   if (address.startsWith("s3:")) {
     return html`
       <${Field} label="Access key" name="accessKeyID" required=${isNew} help=${kept} />
@@ -47,6 +54,8 @@ function Credentials({ address, isNew }) {
 const accessIn = (form) => ({
   ...Object.fromEntries(CREDENTIALS.map((name) => [name, form.get(name) || undefined])),
   hostKeys: form.get("hostKeys")?.trim() ? form.get("hostKeys").trim().split(/\s*\n\s*/) : undefined,
+  user: form.get("user") || undefined,
+  password: form.get("password") || undefined,
   compress: form.has("compress"),
   bandwidthMbps: Number(form.get("bandwidth")),
   readOnly: form.get("use") === "read",

@@ -131,6 +131,7 @@ function Hardware({ server }) {
           facts=${[
             ["Address", server.apiAddress],
             ["Peer address", server.peerAddress],
+            ["iSCSI initiator", server.initiator],
             ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
             ["Agent", server.session?.agentVersion],
             ["Joined", html`<${Time} at=${server.joinedAt} />`],

@@ -3,7 +3,7 @@ import { html, useRef, useState } from "../base/preact.js";
 import { Problem, get, getAll, part, request } from "../base/api.js";
 import { formerUse } from "../base/disks.js";
 import { menuItem } from "../base/dangers.js";
-import { usePool } from "../base/pool.js";
+import { now, usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { beginUpload } from "../base/upload.js";
@@ -19,6 +19,7 @@ import { Meter, Table } from "../components/table.js";
 import { TemplateSettingsDialog } from "../components/template-form.js";
 import { CopyDialog, ResizeDialog, MoveDialog, Moves, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
+import { AddRepositoryDialog, isImpaired } from "../components/storage-source.js";
 import { Uploads } from "../components/work.js";
 import { TemplateImportDialog } from "./new-from-package.js";
 
@@ -27,8 +28,24 @@ const UPLOADS = {
   package: ["Upload a disk image", PACKAGE_FILES],
 };
 
-/** @param {{ kind: "iso" | "package", mayFetch: boolean, onClose: () => void }} props */
-function UploadDialog({ kind, mayFetch, onClose }) {
+/**
+ * Moves a volume when it is complete. After a reload of the page, the volume stays in its folder.
+ * @param {API.Volume} volume @param {string} repository
+ */
+async function moveWhenReady({ id, task = 0 }, repository) {
+  await new Promise((end) => {
+    const stop = now.subscribe(() => {
+      if (!now.tasks.get(task)?.endedAt || now.volumes.get(id)?.status === "making") return;
+      stop();
+      end(undefined);
+    });
+  });
+  const volume = now.volumes.get(id);
+  if (volume?.status === "ready") await request("POST", `/volumes/${part(volume.name)}/move`, { body: { repository } });
+}
+
+/** @param {{ kind: "iso" | "package", mayFetch: boolean, run?: Run, onClose: () => void }} props */
+function UploadDialog({ kind, mayFetch, run, onClose }) {
   /** @type {Ref<AbortController>} It exists while the pool creates the volume. A click on Cancel in that time cancels the upload. */
   const beginning = useRef();
   const close = () => {
@@ -45,12 +62,20 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       onSubmit=${async (form) => {
         /** @type {API.CreateVolume} */
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined, ...ownerWish(form) };
-        if (form.get("url"))
-          return request("POST", "/volumes", { body: { ...fields, url: form.get("url"), sha256: form.get("sha256") || undefined } });
+        // Block storage takes no upload, so an ISO file goes through a folder.
+        const wanted = now.named("repositories", fields.repository ?? "");
+        const later = kind === "iso" && wanted?.kind !== "folder" ? wanted?.name : undefined;
+        if (later) delete fields.repository;
+        const follow = (/** @type {API.Volume} */ volume) => void (later && run?.(moveWhenReady(volume, later)));
+        if (form.get("url")) {
+          const sha256 = form.get("sha256") || undefined;
+          return follow(await request("POST", "/volumes", { body: { ...fields, url: form.get("url"), sha256 } }));
+        }
         if (form.get("sha256")) throw new Problem({ title: "An address is missing", detail: "The checksum is only for an address." });
         if (!files.length) throw new Problem({ title: "No file is chosen", detail: "Choose a file first." });
         beginning.current = new AbortController();
-        return beginUpload(joined(files), fields, beginning.current.signal).finally(() => (beginning.current = undefined));
+        const made = await beginUpload(joined(files), fields, beginning.current.signal).finally(() => (beginning.current = undefined));
+        return follow(made.volume);
       }}>
       <${FileChoice}
         files=${files}
@@ -239,7 +264,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         () => run(request("PATCH", `/volumes/${part(volume.name)}`, { body: { approved: true } })),
       ],
     kind === "disk" && ["Resize", "edit", () => setDialog({ volume, isGrowing: true })],
-    volume.kind === "disk" && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
+    ["disk", "iso"].includes(volume.kind) && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
     volume.kind === "disk" && ["Copy", "copy", () => setDialog({ volume, isCopying: true })],
     mayBackUp && volume.kind === "disk" && !volume.machines.length && ["Back up", "backup", () => setDialog({ volume, isSaving: true })],
     ["Rename or change group", "edit", () => setDialog({ volume, isChanging: true })],
@@ -266,7 +291,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           </span>
         `)
       }>
-      ${kind === "disk" && html`<${Moves} view=${view} begun=${begun} canAct=${canAct} />`}
+      <${Moves} view=${view} names=${kind === "iso" ? volumes.map(({ name }) => name) : undefined} begun=${begun} canAct=${canAct} />
       <${Table}
         label="Volumes"
         items=${volumes}
@@ -282,7 +307,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} />`}
       ${dialog?.isSaving && html`<${BackUpDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog?.isUpload && html`
-        <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => setDialog(null)} />
+        <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} run=${run} onClose=${() => setDialog(null)} />
       `}
       ${dialog?.isDeleting && dialog.volume && html`
         <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => setDialog(null)} />
@@ -399,8 +424,11 @@ const usedShare = ({ capacityMiB, freeMiB = 0 }) => (capacityMiB ? 1 - freeMiB /
 
 /** @type {Column<API.Repository>[]} */
 const REPOSITORY_COLUMNS = [
-  { id: "name", title: "Name", value: ({ name }) => name, note: ({ location }) => location },
-  { title: "Status", status: ({ status }) => storageStatus(status) },
+  { id: "name", title: "Name", value: ({ name }) => name, note: ({ source, location }) => source ?? location },
+  {
+    title: "Status", status: ({ status }) => storageStatus(status),
+    note: ({ connections = [] }) => connections.some(isImpaired) && count(connections.filter(isImpaired).length, "faulty connection"),
+  },
   {
     title: "Servers",
     draw: ({ servers }) =>
@@ -422,6 +450,7 @@ const REPOSITORY_COLUMNS = [
 /** @param {{ view: PoolView, canApprove: boolean }} props */
 function Repositories({ view, canApprove }) {
   const [isAdding, setIsAdding] = useState(false);
+  const [notes, setNotes] = useState(/** @type {string[] | null} */ (null));
   const repositories = view.list("repositories");
   return html`
     <${Card}
@@ -433,6 +462,7 @@ function Repositories({ view, canApprove }) {
           <//>
         `
       }>
+      <${Notes} notes=${notes} onDismiss=${() => setNotes(null)} />
       <${Table}
         label="Repositories"
         items=${repositories}
@@ -440,42 +470,10 @@ function Repositories({ view, canApprove }) {
         textOf=${({ name }) => name}
         actions=${(repository) => html`<${RepositoryMenu} repository=${repository} isHidden=${!canApprove} />`}
         empty=${html`
-          <${Empty} icon="storage" title="No repositories">A repository is a folder or a volume group with the disks of machines.<//>
+          <${Empty} icon="storage" title="No repositories">A repository stores the disks of machines: on NFS, a SAN, Ceph or one server.<//>
         `}
       />
-      ${isAdding && html`
-        <${FormDialog}
-          title="Add a repository"
-          action="Add"
-          onClose=${() => setIsAdding(false)}
-          onSubmit=${(form) =>
-            request("POST", "/repositories", {
-              body: {
-                name: form.get("name"),
-                ...(form.get("kind") === "path" ? { path: form.get("place") } : { thinPool: form.get("place") }),
-                server: form.get("server") || undefined,
-                takeOver: form.has("takeOver"),
-              },
-            })
-          }>
-          <${Field} label="Name" name="name" required data-focus />
-          <${Field}
-            label="Kind"
-            name="kind"
-            options=${[
-              ["path", "A folder"],
-              ["thinPool", "An LVM thin pool"],
-            ]}
-          />
-          <${Field} label="Location" name="place" placeholder="/OVS" required />
-          <${Field}
-            label="Server that sets it up"
-            name="server"
-            options=${[["", "Any that sees the place"], ...view.list("servers").map(({ name }) => name)]}
-          />
-          <${Check} name="takeOver" label="Take it over from another pool" help="The machines of that pool must not run any more." />
-        <//>
-      `}
+      ${isAdding && html`<${AddRepositoryDialog} view=${view} onNotes=${setNotes} onClose=${() => setIsAdding(false)} />`}
     <//>
   `;
 }

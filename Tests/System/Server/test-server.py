@@ -191,9 +191,7 @@ class Test:
         with step(old.name, "both servers get a repository on NFS, and a machine boots from it"):
             old.shell("mkdir /export; echo '/export 10.77.0.0/24(rw,no_root_squash,no_subtree_check)' >>/etc/exports")
             old.shell("systemctl start nfs-server; echo Y >/proc/fs/nfsd/v4_end_grace || true")
-            for host in old, new:
-                host.shell(page("Add storage", block=1, on="each server", EXPORT="10.77.0.1:/export"))
-            old.shell(page("Add storage", block=1, on="any server"))
+            old.shell(page("Add storage", block=1, on="any server", EXPORT="10.77.0.1/export"))
             old.shell("ovm vm create mover --template light --memory 192M --repository shared --preferred xen1 --start")
             before = self.counts(old, "mover")
 

@@ -31,9 +31,11 @@ struct MemberQueries: MemberReading {
         let file = PoolFile(
             pool: pool, certificate: PoolFile.CertificateFiles(certificate: directory.serverCertificate, key: directory.serverKey),
             servers: [PoolFile.Server(name: server.name, query: server.apiAddress, key: server.key)])
+        var limits = Self.limits
+        if [API.scanStorage.path(), API.tryStorage.path()].contains(request.path) { limits.attempt = API.storageSearchTime }
         do {
             // These connections stay away from the agent's event loop.
-            let client = try FailoverClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: Self.limits)
+            let client = try FailoverClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: limits)
             let answer = try await client.send(request)
             await client.shutdown()
             return [UInt8](answer.body)

@@ -21,6 +21,7 @@ package struct ServerDocument: PageElement {
     package var machineCount: Int
     package var joinedAt: APITime
     package var hardware: String?
+    package var initiator: String?
     package var machines: [PlacedMachineDocument]?
     package var unmanagedDomains: [UnmanagedDomainDocument]?
     package var processorGaps: [ProcessorGapDocument]?
@@ -72,6 +73,7 @@ package struct ServerDocument: PageElement {
             Field("machineCount", "The number of virtual machines that are placed on this server."),
             Field("joinedAt", "The time at which the server joined the pool."),
             Field("hardware", "The SMBIOS UUID of the server's mainboard; absent until the firmware has reported one."),
+            Field("initiator", "The name of its iSCSI initiator; absent if it has none."),
             Field("machines", "The virtual machines that are placed on this server, ordered by name, at most 1,000. Absent in lists."),
             Field(
                 "unmanagedDomains",

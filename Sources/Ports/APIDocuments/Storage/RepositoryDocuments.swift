@@ -16,6 +16,14 @@ package struct RepositoryDocument: PageElement {
     package var allocatedMiB: Int?
     package var overcommitPercent: Int?
     package var binMiB: Int?
+    package var source: String?
+    package var portals: [String]?
+    package var connections: [StorageConnectionDocument]?
+    package var lockedBy: String?
+    package var caveats: [FindingDocument]?
+
+    /// Whether its volumes are files. Only such a repository takes uploads.
+    package var hasFiles: Bool { RepositoryKind(rawValue: kind)?.hasFiles ?? false }
 
     package static let listKey = "repositories"
     package static let schema = SchemaNotes(
@@ -24,7 +32,7 @@ package struct RepositoryDocument: PageElement {
             Field("name", .repositoryName, "The repository's name."),
             Field("id", "The repository's number."),
             Field("kind", .repositoryKind, "The kind of the storage."),
-            Field("location", "The absolute path of a folder, or `GROUP/POOL` of a thin pool. It is the same on all servers."),
+            Field("location", "The path of a folder, `GROUP/POOL` of a thin pool, the WWID of a LUN, or `FSID/POOL` of Ceph."),
             Field("identity", .uuid, "The identifier that the storage carries itself."),
             Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if it answers no server."),
             Field("task", "The task that prepares the repository; absent if it is prepared."),
@@ -36,6 +44,11 @@ package struct RepositoryDocument: PageElement {
             Field("allocatedMiB", "The sizes of all its volumes together. Absent if no server sees the repository, as for `binMiB`."),
             Field("overcommitPercent", .whole(PoolLimits.overcommitPercents), "The limit for `allocatedMiB`, in percent of the capacity."),
             Field("binMiB", "The space that deleted volumes still take."),
+            Field("source", "The address of storage that the agents connect. Only for readers who see the whole pool."),
+            Field("portals", "The iSCSI portals of a LUN."),
+            Field("connections", "The connections to `source`, of the servers that are up and have tried it."),
+            Field("lockedBy", .serverName, "The server that changes the volumes of a LUN at the moment."),
+            Field("caveats", "The work that is slow or risky there. Only the answer that adds the repository has it."),
         ])
 
     package init(
@@ -63,15 +76,17 @@ package struct CreateRepositoryRequest: APIObject {
     package var thinPool: String?
     package var server: String?
     package var takeOver: Bool?
+    package var source: StorageSourceRequest?
 
     package static let schema = SchemaNotes(
-        "CreateRepository", "A new repository. It needs either `path` or `thinPool`.",
+        "CreateRepository", "A new repository. It needs `path`, `thinPool` or `source`.",
         [
             Field("name", .repositoryName, "The repository's name."),
-            Field("path", .folder, "The absolute path of a folder. It must exist."),
+            Field("path", .folder, "The absolute path of a folder that exists. With `source`: the mount point, by default /srv/ovm/NAME."),
             Field("thinPool", .thinPool, "`GROUP/POOL` of an LVM thin pool."),
             Field("server", .serverName, "The name of a server that sees the storage; any server if absent."),
             Field("takeOver", "Whether to take the repository away from the pool that owns it."),
+            Field("source", "Storage that all servers connect. Only for administrators."),
         ])
 
     package init(name: String, path: String? = nil, thinPool: String? = nil, server: String? = nil, takeOver: Bool? = nil) {
@@ -86,11 +101,13 @@ package struct CreateRepositoryRequest: APIObject {
 package struct ChangeRepositoryRequest: APIObject {
     package var name: String?
     package var overcommitPercent: Int?
+    package var source: StorageSourceRequest?
 
     package static let schema = SchemaNotes(
         "ChangeRepository", "Changes of a repository. Absent values stay unchanged.",
         [
             Field("name", .repositoryName, "The new name."),
+            Field("source", "New hosts or credentials of the same storage, for administrators. Absent `portals` and `user` stay."),
             Field(
                 "overcommitPercent", .whole(PoolLimits.overcommitPercents),
                 "The limit for the sizes of all volumes together, in percent of the capacity."),

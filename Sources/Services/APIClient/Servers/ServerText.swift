@@ -54,6 +54,7 @@ package enum ServerText {
             list.add("boot", session.boot)
         }
         if let hardware = server.hardware { list.add("hardware", hardware) }
+        if let initiator = server.initiator { list.add("initiator", initiator) }
         list.add("lease", server.lease.map(ProtectionText.line))
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {

@@ -9,8 +9,9 @@ package enum RepositoryText {
             .init("IDENTITY", isWide: true),
         ])
         for repository in repositories {
+            let location = repository.source ?? repository.location
             table.add([
-                repository.name, repository.kind, repository.location, repository.status, amount(repository.freeMiB),
+                repository.name, repository.kind, location, repository.status, amount(repository.freeMiB),
                 amount(repository.capacityMiB), allocation(of: repository) ?? "",
                 repository.canClone.map { $0 ? "at once" : "copies" } ?? "", String(repository.volumeCount),
                 repository.servers.joined(separator: ","), String(repository.id), repository.identity,
@@ -24,6 +25,8 @@ package enum RepositoryText {
         list.add("name", "\(repository.name) (\(repository.id))")
         list.add("kind", repository.kind)
         list.add("location", repository.location)
+        if let source = repository.source { list.add("source", source) }
+        if let portals = repository.portals { list.add("portals", portals.joined(separator: ", ")) }
         list.add("identity", repository.identity)
         list.add("status", status: repository.status)
         if let free = repository.freeMiB, let capacity = repository.capacityMiB {
@@ -34,6 +37,11 @@ package enum RepositoryText {
         list.add("bin", repository.binMiB.flatMap { $0 > 0 ? amount($0) : nil })
         list.add("clones", repository.canClone.map { $0 ? "ready at once, without a copy" : "full copies" })
         list.add("servers", repository.servers.isEmpty ? "no server sees it" : repository.servers.joined(separator: ", "))
+        for connection in repository.connections ?? [] {
+            let paths = connection.expectedPaths.map { " (paths: \(connection.paths ?? 0) of \($0))" } ?? ""
+            list.add("on \(connection.server)", "\(connection.cause ?? "connected")\(paths)")
+        }
+        if let owner = repository.lockedBy { list.add("locked by", owner) }
         list.add("volumes", String(repository.volumeCount))
         list.add("task", repository.task.map(String.init))
         return list
@@ -67,6 +75,7 @@ extension RepositoryText {
     package static func sentence(of repository: RepositoryDocument) -> String {
         let space = repository.freeMiB.map { " with \(QuantityText.memory(mebibytes: $0)) free" } ?? ""
         let begin = TextTable.printable("Repository \"\(repository.name)\" is \(repository.status)\(space).")
+        if repository.source != nil, !repository.servers.isEmpty { return "\(begin) All servers connect it, also those that join later." }
         switch repository.servers.count {
         case 0:
             return TextTable.printable(

@@ -43,6 +43,10 @@ enum OpenAPIExample {
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
+        "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
+        "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
+        "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",
+        "Repository.lockedBy", "Repository.caveats",
         "RestoreBackup.inPlace", "RestoreBackup.keepDisks", "RestoreTest.cause", "RestorePool.next", "PoolRestore.next",
         "Backup.otherPool", "BackupResult.fault", "BackupResult.task", "BackupTarget.fault", "AddBackupTarget.privateKey",
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",
@@ -114,6 +118,9 @@ enum OpenAPIExample {
     ]
 
     private static let words = [
+        "StorageSource.address": "nfs://nas/vol/vms", "StorageOffer.address": "nfs://nas/vol/vms", "Repository.source": "nfs://nas/vol/vms",
+        "StorageOffer.content": "free", "StorageOffer.version": "4.2", "StorageOffer.caveats": "full-reads",
+        "initiator": "iqn.1993-08.org.debian:01:5f0c3a526a0e",
         "consoleText": "login:", "Restore.notes": "The backup lacks \"hdc\" (\"/OVS/iso/debian.iso\"). The drive is empty.",
         "RestoredObject.notes": "The pool lacks these preferred servers: bravo.", "PoolRestore.pool": "demo",
         "BackupTarget.address": "s3:https://s3.example.org/backups", "AddBackupTarget.address": "s3:https://s3.example.org/backups",

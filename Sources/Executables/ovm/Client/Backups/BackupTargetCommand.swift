@@ -35,6 +35,10 @@ struct BackupTargetCommand: AsyncParsableCommand {
         var sshKey: String?
         @Option(help: ArgumentHelp("SFTP: the server's key, like \"ssh-ed25519 AAAA...\". Default: what it shows now.", valueName: "key"))
         var hostKey: [String] = []
+        @Option(help: ArgumentHelp("SMB: the user. The command asks for the password.", valueName: "name"))
+        var user: String?
+        @Option(help: ArgumentHelp("SMB: a file with the password, or - for standard input.", valueName: "file"), completion: .file())
+        var passwordFile: String?
         @Option(help: "Whether new backups are compressed. That takes most of their CPU time. A new target has it on.")
         var compression: Switch?
         @Option(help: ArgumentHelp("The limit for backups and checks in Mbit/s, or 0 for none. Restores have no limit.", valueName: "mbit"))
@@ -48,6 +52,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
             var request = ChangeBackupTargetRequest()
             request.accessKeyID = accessKey
             request.region = region
+            request.user = user
+            request.password = try StorageSourceOptions.secret(of: user, in: passwordFile)
             request.bandwidthMbps = bandwidth
             request.readOnly = readOnly ? true : nil
             request.takeOver = takeOver ? true : nil
@@ -82,13 +88,16 @@ struct BackupTargetCommand: AsyncParsableCommand {
                 One pool owns a target. Another pool needs --read-only, as in a drill, or --take-over after a disaster.
 
                   ovm backup target create nas /mnt/backup --sheet nas.txt
+                  ovm backup target create files smb://files/backup --user ovm
                   ovm backup target create offsite s3:https://s3.example.org/backups --access-key AKIAEXAMPLE
                   ovm backup target create vault sftp://ovm@vault.example.org/srv/ovm --ssh-key id_ed25519
                   ovm backup target create nas /mnt/backup --key-file nas.txt
                 """)
 
         @Argument(help: "The name of the target in the pool.") var name: String
-        @Argument(help: "/FOLDER, sftp://USER@HOST[:PORT]/FOLDER or s3:https://HOST[:PORT]/BUCKET[/FOLDER].") var address: String
+        @Argument(
+            help: "/FOLDER, nfs://HOST/EXPORT, smb://HOST/SHARE, sftp://USER@HOST[:PORT]/FOLDER or s3:https://HOST[:PORT]/BUCKET[/FOLDER].")
+        var address: String
         @Flag(help: "The target has backups already. The command asks for its key, or reads it from standard input.") var existing = false
         @Flag(help: "Prepare a new target with the key of --key-file.") var create = false
         @Option(help: ArgumentHelp("Write the recovery sheet to this new file, instead of printing it.", valueName: "file"))
@@ -109,6 +118,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.accessKeyID = given.accessKeyID
             request.secretAccessKey = given.secretAccessKey
             request.region = given.region
+            request.user = given.user
+            request.password = given.password
             request.bandwidthMbps = given.bandwidthMbps
             request.readOnly = given.readOnly
             request.takeOver = given.takeOver

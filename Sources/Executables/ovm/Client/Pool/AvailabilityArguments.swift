@@ -28,7 +28,7 @@ struct AvailabilityArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
-            Where servers renew their leases: auto (the default), a shared folder repository, or an empty disk of the SAN. With none, a \
+            Where servers renew their leases: auto (the default), a shared repository, or an empty disk of the SAN. With none, a \
             failure of the management network freezes all protected machines.
             """, valueName: "place"))
     var haSlots: String?

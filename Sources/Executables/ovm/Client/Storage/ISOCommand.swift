@@ -43,13 +43,23 @@ struct ISOCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name = source.name ?? StorageName.volume(for: source.source, without: [".iso"])
-            let transfer = FileTransfer(source: source, kind: "iso", name: name)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
+                // Block storage takes no upload, so the file goes through a folder.
+                var staged = source
+                if let wanted = source.repository, !noWait {
+                    let repository = try await client.repository(wanted)
+                    if !repository.hasFiles { staged.repository = nil }
+                }
+                let transfer = FileTransfer(source: staged, kind: "iso", name: name)
                 guard !noWait else {
                     let begun = try await transfer.beginDownload(client)
                     return try console.confirm(begun, "Task \(begun.task ?? 0) is downloading ISO file \"\(name)\".")
                 }
-                let image = try await transfer.run(client)
+                var image = try await transfer.run(client)
+                if let wanted = source.repository, staged.repository == nil, image.repository != wanted {
+                    _ = try await client.finish(try await client.moveVolume(name, to: wanted).id)
+                    image = try await client.volume(name)
+                }
                 let approval =
                     image.approved ? "" : " An account with the role `manager` can share it with everybody: `ovm iso approve \(name)`."
                 try console.confirm(image, "ISO file \"\(name)\" is ready.\(approval)")

@@ -7,7 +7,8 @@ struct StorageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storage", abstract: "Manage the repositories, which store the pool's disks and ISO files.",
         discussion: """
-            A repository is a folder or an LVM thin pool. A virtual machine can migrate only to servers that can access its disks.
+            A repository is a folder, an LVM thin pool, a LUN of a SAN, or a pool of Ceph. A virtual machine can migrate \
+            only to servers that can access its disks.
 
               ovm storage create /OVS
               ovm storage ls
@@ -15,18 +16,26 @@ struct StorageCommand: AsyncParsableCommand {
             """,
         subcommands: [
             Add.self, StorageAdoptCommand.self, List.self, Show.self, Check.self, Rename.self, Change.self, EmptyBin.self, Remove.self,
+            StorageScanCommand.self,
         ])
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "create", abstract: "Add a folder or an LVM thin pool as a repository.",
+            commandName: "create", abstract: "Add NFS, SMB, a LUN, Ceph, a folder or an LVM thin pool as a repository.",
             discussion: """
-                The folder must exist. If it is on shared storage, first mount it under the same path on all servers. Existing files in \
+                With an address, each server first tries the storage, and then keeps it connected. That is for administrators. \
+                `ovm storage scan` lists addresses. A LUN must be empty, and an SMB share takes no disks.
+
+                A plain folder must exist. If you mount it yourself, use the same path on all servers. Existing files in \
                 the folder do not change.
 
                 A repository belongs to one pool. If that pool is lost, or has stopped all machines with disks there, add --take-over. \
                 `ovm storage adopt` then brings back the machines, templates and disks.
 
+                  ovm storage create nfs://nas/vol/vms
+                  ovm storage create smb://files/iso --user ovm
+                  ovm storage create san:WWN --iscsi 10.0.1.5,10.0.2.5
+                  ovm storage create ceph://mon1,mon2/vms --user ovm --key-file ovm.key
                   ovm storage create /OVS
                   ovm storage create /srv/fast --name fast --server alpha
                   ovm storage create vg0/thin
@@ -36,7 +45,8 @@ struct StorageCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
-        @Argument(help: ArgumentHelp("The path of the folder, or an LVM thin pool as VOLUME_GROUP/THIN_POOL.", valueName: "path"))
+        @Argument(
+            help: ArgumentHelp("An address, the path of a folder, or an LVM thin pool as VOLUME_GROUP/THIN_POOL.", valueName: "location"))
         var path: String
         @Option(help: "The name: 1 to 63 characters from A-Z a-z 0-9 . _ - (default: the last part of the path).")
         var name: String?
@@ -48,23 +58,44 @@ struct StorageCommand: AsyncParsableCommand {
         @Flag(help: "Take the repository away from the pool that owns it. Machines of that pool must not run any more.")
         var takeOver = false
 
+        @Option(
+            name: .customLong("path"), help: ArgumentHelp("NFS and SMB: the mount point (default: /srv/ovm/NAME).", valueName: "folder"))
+        var mountPoint: String?
+        @OptionGroup var access: StorageSourceOptions
+
+        private var isAddress: Bool { !path.hasPrefix("/") && path.contains(":") }
+
         func validate() throws {
+            guard !isAddress else { return }
+            guard access.isEmpty, mountPoint == nil else {
+                throw ValidationError("--path, --iscsi and credentials need an address, such as nfs://nas/vol/vms.")
+            }
             guard !path.hasPrefix("/") else { return }
             guard path.split(separator: "/", omittingEmptySubsequences: false).count == 2 else {
-                throw ValidationError("Enter a folder's absolute path (such as /OVS) or an LVM thin pool (such as vg0/thin).")
+                throw ValidationError("Enter an address (nfs://nas/vms), a folder's absolute path (/OVS) or an LVM thin pool (vg0/thin).")
             }
         }
 
         func run() async throws {
-            let request = CreateRepositoryRequest(
-                name: name ?? StorageName.repository(at: path), path: path.hasPrefix("/") ? path : nil,
-                thinPool: path.hasPrefix("/") ? nil : path, server: server, takeOver: takeOver ? true : nil)
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
+            var request = CreateRepositoryRequest(
+                name: name ?? StorageName.repository(at: path), server: server, takeOver: takeOver ? true : nil)
+            if isAddress {
+                request.source = try access.request(for: path)
+                request.path = mountPoint
+            } else if path.hasPrefix("/") {
+                request.path = path
+            } else {
+                request.thinPool = path
+            }
+            try await ClientSession.run(options, reason: reason.reason, limits: .tryingStorage) { client, console in
                 var added = try await client.addRepository(request)
+                let caveats = added.caveats
+                Console.warn(caveats?.map { $0.cause.followed(by: $0.remedy) })
                 if let task = added.task {
                     guard !wait.noWait else { return try console.confirm(added, "Task \(task) is preparing repository \"\(added.name)\".") }
                     _ = try await client.finish(task)
                     added = try await client.repository(added.name)
+                    added.caveats = caveats
                 }
                 try console.confirm(added, RepositoryText.sentence(of: added))
                 if takeOver { Console.note("To bring back its machines, templates and disks, run `ovm storage adopt \(added.name)`.\n") }
@@ -168,24 +199,47 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Set how much a repository may be overcommitted.",
+            commandName: "set", abstract: "Set the overcommit limit, the hosts or the credentials of a repository.",
             discussion: """
                 A disk takes space only for written data. So the disks together may be larger than the repository, by default twice as \
                 large. If the guests then fill their disks, they get errors. With 100, the disks always fit.
 
+                Each server tries new hosts or credentials first. Storage with a user needs its secret for each such change.
+
                   ovm storage set OVS --overcommit 400
+                  ovm storage set vms --key-file new.key
+                  ovm storage set lun1 --iscsi 10.0.1.5,10.0.2.5
                 """)
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @Argument(help: "The repository's name.", completion: .repositoryNames) var name: String
         @Option(help: ArgumentHelp("The limit for the sizes of all disks, in percent of the capacity: 100 to 10000.", valueName: "percent"))
-        var overcommit: Int
+        var overcommit: Int?
+        @Option(help: "The new address of the same storage.") var address: String?
+        @OptionGroup var access: StorageSourceOptions
+
+        func validate() throws {
+            guard overcommit != nil || address != nil || !access.isEmpty else {
+                throw ValidationError("Name a change, for example with --overcommit or --password-file.")
+            }
+        }
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let changed = try await client.changeRepository(name, ChangeRepositoryRequest(overcommitPercent: overcommit))
-                try console.confirm(changed, "The disks in repository \"\(name)\" may now have \(overcommit) % of its capacity together.")
+            try await ClientSession.run(options, reason: reason.reason, limits: .tryingStorage) { client, console in
+                var request = ChangeRepositoryRequest(overcommitPercent: overcommit)
+                var sentences: [String] = []
+                if address != nil || !access.isEmpty {
+                    guard let known = try await client.repository(name).source else {
+                        throw ClientError.badRequest(cause: "Repository \"\(name)\" has no address. Only --overcommit applies to it.")
+                    }
+                    request.source = try access.request(for: address ?? known)
+                    sentences.append("New connections to repository \"\(name)\" use the new values.")
+                }
+                if let overcommit {
+                    sentences.append("The disks in repository \"\(name)\" may now have \(overcommit) % of its capacity together.")
+                }
+                try console.confirm(try await client.changeRepository(name, request), sentences.joined(separator: " "))
             }
         }
     }
