@@ -28,6 +28,9 @@ const UPLOADS = {
   package: ["Upload a disk image", PACKAGE_FILES],
 };
 
+/** @param {API.Repository} repository */
+const takesMovedImages = ({ kind }) => kind === "san" || kind === "ceph";
+
 /**
  * Moves a volume when it is complete. After a reload of the page, the volume stays in its folder.
  * @param {API.Volume} volume @param {string} repository
@@ -64,7 +67,7 @@ function UploadDialog({ kind, mayFetch, run, onClose }) {
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined, ...ownerWish(form) };
         // Block storage takes no upload, so an ISO file goes through a folder.
         const wanted = now.named("repositories", fields.repository ?? "");
-        const later = kind === "iso" && wanted?.kind !== "folder" ? wanted?.name : undefined;
+        const later = kind === "iso" && wanted && takesMovedImages(wanted) ? wanted.name : undefined;
         if (later) delete fields.repository;
         const follow = (/** @type {API.Volume} */ volume) => void (later && run?.(moveWhenReady(volume, later)));
         if (form.get("url")) {
@@ -264,7 +267,8 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         () => run(request("PATCH", `/volumes/${part(volume.name)}`, { body: { approved: true } })),
       ],
     kind === "disk" && ["Resize", "edit", () => setDialog({ volume, isGrowing: true })],
-    ["disk", "iso"].includes(volume.kind) && ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
+    (volume.kind === "disk" || (kind === "iso" && view.list("repositories").some(takesMovedImages))) &&
+      ["Move to another repository", "migrate", () => setDialog({ volume, isMoving: true })],
     volume.kind === "disk" && ["Copy", "copy", () => setDialog({ volume, isCopying: true })],
     mayBackUp && volume.kind === "disk" && !volume.machines.length && ["Back up", "backup", () => setDialog({ volume, isSaving: true })],
     ["Rename or change group", "edit", () => setDialog({ volume, isChanging: true })],

@@ -22,8 +22,8 @@ package struct RepositoryDocument: PageElement {
     package var lockedBy: String?
     package var caveats: [FindingDocument]?
 
-    /// Whether its volumes are files. Only such a repository takes uploads.
-    package var hasFiles: Bool { RepositoryKind(rawValue: kind)?.hasFiles ?? false }
+    /// Whether an ISO file gets there by a move, instead of an upload.
+    package var takesMovedImages: Bool { RepositoryKind(rawValue: kind)?.needsActivation ?? false }
 
     package static let listKey = "repositories"
     package static let schema = SchemaNotes(

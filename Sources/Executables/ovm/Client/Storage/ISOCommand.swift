@@ -48,7 +48,7 @@ struct ISOCommand: AsyncParsableCommand {
                 var staged = source
                 if let wanted = source.repository, !noWait {
                     let repository = try await client.repository(wanted)
-                    if !repository.hasFiles { staged.repository = nil }
+                    if repository.takesMovedImages { staged.repository = nil }
                 }
                 let transfer = FileTransfer(source: staged, kind: "iso", name: name)
                 guard !noWait else {
