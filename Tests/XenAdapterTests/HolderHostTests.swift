@@ -72,14 +72,17 @@ struct HolderHostTests {
                 mkdir proc/9/fd; ln -s /nfs/a.qcow2 proc/9/fd/5
                 put sys/bus/xen-backend/devices/vbd-7-51712/physical_device fd:1
                 mkdir -p sys/dev/block; ln -s ../dm-1 sys/dev/block/253:1
+                put proc/10/comm lvm; put proc/10/cmdline 'lvm\\0lvcreate\\0--devices\\0/dev/dm-7\\0'; put proc/11/comm lvm
+                put proc/12/comm lvm; put proc/12/cmdline 'lvm\\0pvs\\0--readonly\\0--devices\\0/dev/dm-8\\0'
                 mkdir sys/class; cd sys/class; put scsi_host/host1/proc_name iscsi_tcp; put scsi_host/host2/proc_name qla2xxx
                 put block/dm-1/slaves/loop0 ''; put block/dm-1/inflight '   3   1'; put block/loop0/loop/backing_file /nfs/a.img
                 put block/loop1/loop/backing_file /fast/a.img; put block/dm-2/slaves/sda ''; put block/dm-2/slaves/sdb ''
-                ln -s ../host1/sda block/sda; ln -s ../host2/sdb block/sdb
+                ln -s ../host1/sda block/sda; ln -s ../host2/sdb block/sdb; put block/dm-2/dm/name ovm_36-a
                 """))
         let disks = GuestDisks(root: root)
 
         #expect(disks.used(by: [7]) == (["dm-1"], [], ["/nfs/a.qcow2"]) && disks.used(by: [8]) == ([], [], []))
+        #expect(disks.changingLUNs() == ["dm-7", "sda", "sdb"])
         #expect(disks.hasWritesInFlight("dm-1") && !disks.hasWritesInFlight("dm-2"))
         #expect(["dm-1", "loop1", "sda", "sdb", "dm-2"].map(disks.isBarrable) == [true, false, true, false, false])
         #expect(["/var/log/qemu", "/nfs/a", "/fast/a"].map(disks.writes(toFile:)) == [.none, .barrable, .unbarrable])

@@ -108,6 +108,13 @@ extension WireRepositoryRequest {
         case .remove: remove = true
         case .overcommit(let percent): overcommitPercent = Int64(percent)
         case .emptyBin: emptyBin = true
+        case .source(let new): source = WireStorageSource(new)
+        case .lock(let server, let session):
+            lock.server = server.number
+            lock.session = session.number
+        case .unlock(let server, let takenAt):
+            unlock.server = server.number
+            unlock.takenAt = takenAt.number
         }
     }
 
@@ -117,6 +124,9 @@ extension WireRepositoryRequest {
         case .remove: return .remove
         case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
         case .emptyBin: return .emptyBin
+        case .source(let wire): return .source(try wire.model())
+        case .lock(let wire): return .lock(ServerID(wire.server), SessionNumber(wire.session))
+        case .unlock(let wire): return .unlock(ServerID(wire.server), takenAt: LogIndex(wire.takenAt))
         case nil: throw .unknown("repository.request")
         }
     }

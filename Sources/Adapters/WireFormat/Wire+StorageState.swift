@@ -56,6 +56,7 @@ extension WireRepositoryState {
         if let held = repository.lock {
             lock.server = held.server.number
             lock.takenAt = held.takenAt.number
+            lock.isGuarded = held.isGuarded
         }
     }
 
@@ -66,6 +67,7 @@ extension WireRepositoryState {
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
         if hasSource { repository.source = try source.model() }
         if hasLock { repository.lock = RepositoryLock(server: ServerID(lock.server), takenAt: LogIndex(lock.takenAt)) }
+        repository.lock?.isGuarded = lock.isGuarded
         return repository
     }
 }

@@ -132,6 +132,7 @@ extension Agent {
             isReportDue = true
         case .createPool, .join, .server(_, .remove), .server(_, .declareDead), .server(_, .rename), .released:
             duties.isPeerListDue = true; isReportDue = true
+        case .repository(_, .lock), .repository(_, .unlock): isReportDue = true
         case .addRepository, .repository, .storageReported: duties.isRepositoryListDue = true; isReportDue = true
         default: isReportDue = true
         }

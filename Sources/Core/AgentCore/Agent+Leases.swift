@@ -46,7 +46,7 @@ extension Agent {
             let configuration = HolderConfiguration(
                 for: server, identity, state, facts: session.facts, domains: reconciler.list.domains ?? [], isWorking: storage.isWorking,
                 logIndex: min(state.appliedIndex, raft.durableIndex))
-            leases.holder.configure(configuration, at: now.monotonic, &effects)
+            leases.holder.configure(configuration, awaited: state.guardedLock(of: server.id), at: now.monotonic, &effects)
         }
         if server.lease.order != nil, leases.holder.status(at: now.monotonic)?.isEnded == false {
             leases.holder.insist(on: .end(server.session), at: now.monotonic, &effects)

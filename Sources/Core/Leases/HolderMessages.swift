@@ -11,7 +11,7 @@ package struct HolderConfiguration: Hashable, Sendable {
     package var terms: LeaseTerms?
     /// `ServerLease.slot`. Nil if the server has none, or does not see the right storage at the slots' place.
     package var slot: Int?
-    /// Whether a protected machine is placed here. The holder arms the watchdog then.
+    /// Whether a protected machine or the lock of a repository is here. The holder arms the watchdog then.
     package var needsLease: Bool
     /// The UUIDs of the domains that run on in a freeze: unprotected machines and unmanaged domains.
     package var unprotected: [UniqueIdentifier]

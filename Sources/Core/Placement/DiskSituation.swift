@@ -2,7 +2,7 @@ package import PoolModel
 
 /// The pool's knowledge of a machine's disks: the shared storage, the server with the other disks, and the other machines that use them.
 package struct DiskSituation: Hashable, Sendable {
-    /// The repositories in folders around the disks, the innermost first. Each one has an identity, also for files that are no volumes.
+    /// The repositories around the disks, the innermost first. Each one has an identity, also for files that are no volumes.
     package let folders: [RepositoryPlace]
     /// The server that has those disks of the machine that are not shared. Nil while it is unknown.
     package let home: DiskHome?
@@ -41,7 +41,7 @@ package struct DiskSituation: Hashable, Sendable {
     /// The innermost repository around a path that the server sees.
     func folder(around path: String, on facts: ServerFacts) -> RepositoryPlace? {
         folders.first { folder in
-            StoragePath.isBelow(path, folder.location) && facts.repositories.contains { $0.identity == folder.identity }
+            folder.encloses(path) && facts.repositories.contains { $0.identity == folder.identity }
         }
     }
 

@@ -53,7 +53,7 @@ package enum BackupAddress: Hashable, Sendable {
         return names.allSatisfy { $0 != "." && $0 != ".." && isWord($0, "._-+=@") } ? names : nil
     }
 
-    private static func server(_ text: Substring) -> (host: String, port: Int?)? {
+    static func server(_ text: Substring) -> (host: String, port: Int?)? {
         var (host, port) = (text, Int?.none)
         if let colon = text.lastIndex(of: ":"), text.last != "]" {
             guard let number = Int(text[colon...].dropFirst()), (1...65_535).contains(number) else { return nil }
@@ -66,7 +66,7 @@ package enum BackupAddress: Hashable, Sendable {
         return isWord(host, "._-") ? (String(host), port) : nil
     }
 
-    private static func isWord(_ text: Substring, _ signs: String) -> Bool {
+    static func isWord(_ text: Substring, _ signs: String) -> Bool {
         !text.isEmpty && text.first != "-" && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) }
     }
 }

@@ -163,6 +163,10 @@ extension BackupAccess {
     /// The reason why the pool refuses this access. It repeats no value, because a secret may have been typed in the wrong place.
     package var fault: Message? {
         guard let place = BackupAddress(address) else { return .backupAddressInvalid }
+        if let source {
+            guard place == .folder(address), source.kind.repositoryKind.hasFiles else { return .backupAddressInvalid }
+            if let fault = source.faultOfConnection { return fault }
+        }
         guard BackupLimits.bandwidths.contains(bandwidth) else { return .backupBandwidthInvalid(limit: BackupLimits.bandwidths.upperBound) }
         // restic strips white space from a key that it reads.
         guard BackupLimits.keyBytes.contains(key.utf8.count), key.utf8.allSatisfy({ (0x20...0x7E).contains($0) }), key.first != " ",

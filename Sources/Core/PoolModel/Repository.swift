@@ -56,7 +56,8 @@ package enum RepositoryKind: String, Hashable, Sendable, CaseIterable {
 /// The place of a repository, as a server finds it.
 package struct RepositoryPlace: Hashable, Sendable {
     package let kind: RepositoryKind
-    /// The absolute path of a folder, `GROUP/POOL` of a thin pool, the WWID of a LUN, or `FSID/POOL` of Ceph. It is the same on all servers.
+    /// The absolute path of a folder, `GROUP/POOL` of a thin pool, the WWID of a LUN, or `FSID/POOL` of Ceph.
+    /// It is the same on all servers.
     package let location: String
     /// The repository carries this identifier itself: in a marker file, or as a tag of the volume group. So two folders with the same path
     /// are not taken for one.
@@ -78,6 +79,12 @@ package struct RepositoryPlace: Hashable, Sendable {
         case .san, .ceph: "/dev/ovm/\(location)/\(file)"
         }
     }
+
+    /// The folder that has the paths of its volumes and of no others. Nil for a thin pool, which shares that of its group.
+    package var volumeFolder: String? { kind.hasFiles ? location : kind.needsActivation ? String(path(of: "").dropLast()) : nil }
+
+    /// Whether a path is below `volumeFolder`.
+    package func encloses(_ path: String) -> Bool { volumeFolder.map { StoragePath.isBelow(path, $0) } ?? false }
 }
 
 /// A part of the pool's storage that has volumes.
@@ -95,6 +102,13 @@ package struct Repository: Hashable, Sendable {
     package var lock: RepositoryLock?
 
     package var connection: StorageConnection? { source.map { StorageConnection(location: place.location, source: $0) } }
+    package var takesDisks: Bool { source?.kind.takesDisks ?? true }
+
+    package var withoutSecrets: Repository {
+        var shown = self
+        shown.source = source?.withoutSecret
+        return shown
+    }
 
     package init(id: RepositoryID, name: RepositoryName, place: RepositoryPlace, job: TaskID? = nil, changedAt: LogIndex? = nil) {
         self.id = id
@@ -150,6 +164,8 @@ package struct RepositoryLock: Hashable, Sendable {
     package var server: ServerID
     /// A release names this index, so a late one does not end a newer lock.
     package var takenAt: LogIndex
+    /// Whether the owner writes only under its lease. Only then can FENCED end the lock.
+    package var isGuarded = false
 
     package init(server: ServerID, takenAt: LogIndex) {
         self.server = server

@@ -118,6 +118,9 @@ extension PoolCommand {
         switch self {
         case .network: NetworkLimits.format
         case .addressReported: PoolAddress.format
+        case .addRepository(let definition) where definition.source != nil: StorageSource.format
+        case .backup(.putTarget(let target, _)) where target.access.source != nil: StorageSource.format
+        case .repository(_, .source), .repository(_, .lock), .repository(_, .unlock): StorageSource.format
         case .changeSettings(let change) where change.address != nil || change.addressName != nil: PoolAddress.format
         case .changeSettings(let change) where change.requiresSecondFactor != nil: SecondFactor.format
         case .machine(_, .change(let change)) where change.nextStart != nil: NextStart.format

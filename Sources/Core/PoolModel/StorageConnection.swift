@@ -74,3 +74,19 @@ package struct ConnectionFacts: Hashable, Sendable {
         reports.reduce(initiator.utf8.count) { $0 + $1.location.utf8.count + ($1.failure?.detail.utf8.count ?? 0) + 64 }
     }
 }
+
+extension ConnectionFailure {
+    /// The cause and the advice.
+    package func message(address: String?) -> Message {
+        let words: String? = detail.isEmpty ? nil : detail
+        return switch fault {
+        case .clientMissing: .sourceNeedsClient(address: address, client: detail)
+        case .unreachable: .sourceIsSilent(address: address, detail: words)
+        case .denied: .sourceDeniesAccess(address: address, detail: words)
+        case .notFound: .sourceDoesNotExist(address: address, detail: words)
+        case .occupied: .sourceFolderOccupied(address: address, detail: words)
+        case .unsuitable: .sourceIsUnsuitable(address: address, detail: words)
+        case .other: .sourceNotConnected(address: address, detail: words)
+        }
+    }
+}

@@ -53,3 +53,16 @@ package enum StorageCaveat: String, Hashable, Sendable, CaseIterable {
     /// Ceph has no manager, and so reports no space.
     case unknownSpace = "unknown-space"
 }
+
+extension StorageCaveat {
+    package var message: Message {
+        switch self {
+        case .fullCopies: .caveatFullCopies
+        case .fullReads: .caveatFullReads
+        case .noDisks: .caveatNoDisks
+        case .onePath: .caveatOnePath
+        case .oneCopy: .caveatOneCopy
+        case .unknownSpace: .caveatUnknownSpace
+        }
+    }
+}

@@ -258,6 +258,12 @@ package enum RepositoryRequest: Hashable, Sendable {
     case overcommit(percent: Int)
     /// Deletes the content of the bin for good.
     case emptyBin
+    /// Sets other hosts or credentials. The kind and the path stay.
+    case source(StorageSource)
+    /// A server takes the lock, in its open session. Its own lock gets a new index, so that no earlier release ends it.
+    case lock(ServerID, SessionNumber)
+    /// A server gives its lock back. Void for any other lock.
+    case unlock(ServerID, takenAt: LogIndex)
     /// Takes the repository out of the pool. Its files stay. Refused while a virtual machine or a job uses a volume of it.
     case remove
 }

@@ -114,7 +114,7 @@ extension PoolState {
         case .createGroup(let definition): try accountTable.createGroup(definition, &context)
         case .group(let group, let request): try accountTable.carryOut(request, on: group, machines, storage, &context)
 
-        case .addRepository(let definition): try storage.addRepository(definition, surroundings, &context)
+        case .addRepository(let definition): try addRepository(definition)
         case .repository(let repository, let request): try carryOut(request, on: repository)
         case .createVolume(let definition): try createVolume(definition)
         case .volume(let volume, .move(let repository)): try DiskMover.move(volume, to: repository, &self)
@@ -138,9 +138,17 @@ extension PoolState {
         }
     }
 
+    private mutating func addRepository(_ definition: RepositoryDefinition) throws(Refused) -> CommandResult {
+        try SourceReview(self).check(definition)
+        return try storage.addRepository(definition, surroundings, &context)
+    }
+
     private mutating func carryOut(_ request: RepositoryRequest, on repository: RepositoryReference) throws(Refused) -> CommandResult {
         if case .remove = request { try AvailabilityReview(self).approveRemoval(of: repository) }
-        return try storage.carryOut(request, on: repository, surroundings, &context)
+        if case .source(let source) = request { try SourceReview(self).check(source, for: try storage.existing(repository)) }
+        var isGuarded = false
+        if case .lock(let server, _) = request { isGuarded = wouldGuardLock(of: repository, on: server) }
+        return try storage.carryOut(request, on: repository, guardsLock: isGuarded, surroundings, &context)
     }
 
     // MARK: Accounts

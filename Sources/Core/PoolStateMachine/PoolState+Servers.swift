@@ -16,6 +16,7 @@ extension PoolState {
         ledger.beginSession(of: server.id)
         // A new boot proves that all domains of the former boot are gone.
         if wasBooted { machines.endPlacements(on: server.id, .wasPoweredOff, formerFacts: former.facts, serverTable, &context) }
+        if wasBooted { storage.endLocks(of: server.id) }
         // In the same boot, the unmanaged domains of the former session may still exist. The new session reports all of them soon.
         setUnmanagedDomains(
             of: server.id, to: wasBooted ? hello.unmanagedDomains : ServerTable.merged(server.unmanagedDomains, hello.unmanagedDomains))
@@ -61,6 +62,7 @@ extension PoolState {
         others?.repositories = facts.repositories
         // The status of the pool shows the failed checks. An event about CPUs and memory would not explain them.
         others?.failedChecks = facts.failedChecks
+        others?.connections = facts.connections
         // Networks have their own events.
         if formatVersion >= NetworkLimits.format { others = others?.offering(facts.bridges, except: facts.networkFaults) }
         if others != facts { noteFacts(of: server, facts, missing) }
@@ -179,6 +181,7 @@ extension PoolState {
         machines.leaveSavedStates(to: id, .wasDeclaredDead, serverTable, &context)
         setUnmanagedDomains(of: id, to: [])
         endChoice(ofVoter: id, isDead: true)
+        storage.endLocks(of: id)
         storage.moveJobs(from: id, surroundings, &context)
         return .none
     }
@@ -190,6 +193,7 @@ extension PoolState {
         try machines.requireNoSavedStates(on: server, serverTable)
         try machines.requireNoMigrations(on: server)
         try storage.requireNoJobs(on: server, or: backups, surroundings)
+        try storage.locked(by: id).first?.requireUnlocked(serverTable)
         guard activeServers.count > 1 else { throw Refused(.serverInUse, .lastServer) }
         // The pool does not wait for saved states that this server had to delete.
         machines.leaveSavedStates(to: id, .wasRemovedFromPool, serverTable, &context)

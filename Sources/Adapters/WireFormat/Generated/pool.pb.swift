@@ -3746,6 +3746,22 @@ nonisolated struct WireRepositoryLock: Sendable {
 
   var takenAt: UInt64 = 0
 
+  var isGuarded: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireTakeRepositoryLock: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var session: UInt64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3792,6 +3808,30 @@ nonisolated struct WireRepositoryRequest: Sendable {
     set {request = .emptyBin(newValue)}
   }
 
+  var source: WireStorageSource {
+    get {
+      if case .source(let v)? = request {return v}
+      return WireStorageSource()
+    }
+    set {request = .source(newValue)}
+  }
+
+  var lock: WireTakeRepositoryLock {
+    get {
+      if case .lock(let v)? = request {return v}
+      return WireTakeRepositoryLock()
+    }
+    set {request = .lock(newValue)}
+  }
+
+  var unlock: WireRepositoryLock {
+    get {
+      if case .unlock(let v)? = request {return v}
+      return WireRepositoryLock()
+    }
+    set {request = .unlock(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -3799,6 +3839,9 @@ nonisolated struct WireRepositoryRequest: Sendable {
     case remove(Bool)
     case overcommitPercent(Int64)
     case emptyBin(Bool)
+    case source(WireStorageSource)
+    case lock(WireTakeRepositoryLock)
+    case unlock(WireRepositoryLock)
 
   }
 
@@ -18246,7 +18289,7 @@ nonisolated extension WireConnectionReport: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension WireRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryLock"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{3}taken_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{3}taken_at\0\u{3}is_guarded\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18256,6 +18299,7 @@ nonisolated extension WireRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.takenAt) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isGuarded) }()
       default: break
       }
     }
@@ -18268,12 +18312,51 @@ nonisolated extension WireRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._
     if self.takenAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.takenAt, fieldNumber: 2)
     }
+    if self.isGuarded != false {
+      try visitor.visitSingularBoolField(value: self.isGuarded, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireRepositoryLock, rhs: WireRepositoryLock) -> Bool {
     if lhs.server != rhs.server {return false}
     if lhs.takenAt != rhs.takenAt {return false}
+    if lhs.isGuarded != rhs.isGuarded {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireTakeRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TakeRepositoryLock"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireTakeRepositoryLock, rhs: WireTakeRepositoryLock) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.session != rhs.session {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18281,7 +18364,7 @@ nonisolated extension WireRepositoryLock: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18322,6 +18405,45 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
           self.request = .emptyBin(v)
         }
       }()
+      case 6: try {
+        var v: WireStorageSource?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .source(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .source(v)
+        }
+      }()
+      case 7: try {
+        var v: WireTakeRepositoryLock?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .lock(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .lock(v)
+        }
+      }()
+      case 8: try {
+        var v: WireRepositoryLock?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .unlock(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .unlock(v)
+        }
+      }()
       default: break
       }
     }
@@ -18351,6 +18473,18 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
     case .emptyBin?: try {
       guard case .emptyBin(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .source?: try {
+      guard case .source(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .lock?: try {
+      guard case .lock(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .unlock?: try {
+      guard case .unlock(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     }()
     case nil: break
     }

@@ -46,6 +46,7 @@ final class WriteInspector: Sendable {
         let disks = GuestDisks(root: "")
         let used = disks.used(by: domains)
         var busy = Set(used.cached.filter { !isFlushed($0, round: round) })
+        busy.formUnion(disks.changingLUNs())
         // blkback may not have taken the guest's last requests yet.
         for _ in 0..<3 {
             usleep(15_000)
@@ -111,6 +112,21 @@ struct GuestDisks {
             }
         }
         return (devices, cached, files)
+    }
+
+    /// The LUNs of the pool whose metadata LVM may still write. A killed LVM stays until its writes have ended, but has no arguments.
+    func changingLUNs() -> Set<String> {
+        var found: Set<String> = []
+        for process in names(in: "\(root)/proc") where Int(process) != nil && line("\(root)/proc/\(process)/comm") == "lvm" {
+            let words = (SystemFile.text("\(root)/proc/\(process)/cmdline") ?? "").split(separator: "\0")
+            if words.isEmpty {
+                let volumes = names(in: "\(root)/sys/class/block").filter { line("\(folder($0))/dm/name").hasPrefix("ovm_") }
+                found.formUnion(volumes.flatMap { leaves(of: $0) })
+            } else if !words.contains("--readonly"), let path = words.drop(while: { $0 != "--devices" }).dropFirst().first {
+                found.insert(name(ofLink: "\(root)\(path)") ?? String(path.split(separator: "/").last ?? ""))
+            }
+        }
+        return found
     }
 
     private func isQEMU(_ process: String, of domains: [UInt32]) -> Bool {

@@ -49,7 +49,10 @@ package final class XenHolderHost: HolderHost {
             writes.discardFinding()
             return ovm_xenctrl_pause(&xen, domain) == 0 ? .done : .failed
         case .unpause(let domain): return ovm_xenctrl_unpause(&xen, domain) == 0 ? .done : .failed
-        case .setBar(let isOn): return bar.set(isOn) ? .done : .failed
+        case .setBar(let isOn):
+            // The next freeze may have only a lock, and so no pause.
+            if !isOn { writes.discardFinding() }
+            return bar.set(isOn) ? .done : .failed
         case .findUnfinishedWrites: return domains().map { .writes(writes.find(of: $0.filter { !$0.canRun }.map(\.domain))) } ?? .failed
         case .stopStorageJobs: return .failed
         case .reboot:

@@ -122,7 +122,7 @@ struct FenceJudge: Sendable {
         return verdict
     }
 
-    /// Whether the server's lease has certainly ended, and FENCED would free a machine or end an order.
+    /// Whether the server's lease has certainly ended, and FENCED would free a machine or a lock, or end an order.
     private mutating func hasLapsed(
         _ server: Server, _ own: AgentIdentity, _ state: PoolState, _ terms: LeaseTerms, _ slots: SlotWatch, at now: MonotonicInstant,
         _ verdict: inout Verdict
@@ -136,7 +136,9 @@ struct FenceJudge: Sendable {
             return false
         }
         precondition(now - watch.answeredAt >= terms.timing.wait, "a lease counts as ended before the wait after its last answer")
-        guard server.lease.order != nil || !state.protectedMachines(on: server.id).isEmpty else { return false }
+        guard
+            server.lease.order != nil || !state.protectedMachines(on: server.id).isEmpty || !state.locksEndedByFence(of: server.id).isEmpty
+        else { return false }
         guard let place = terms.slots else { return true }
         if let slot = server.lease.slot, Self.sharesSlots(server, own, state, slots, at: now) {
             if slots.hasRead(afterIntentFor: slot, since: end) { return true }

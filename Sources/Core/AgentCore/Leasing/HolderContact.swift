@@ -67,11 +67,18 @@ struct HolderContact: Sendable {
     }
 
     /// Sends the configuration if more than its indices has changed, and otherwise once a second.
-    mutating func configure(_ new: HolderConfiguration, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+    ///
+    /// - Parameter awaited: an index for whose confirmation a lock waits.
+    mutating func configure(_ new: HolderConfiguration, awaited: LogIndex? = nil, at now: MonotonicInstant, _ effects: inout [AgentEffect])
+    {
         var former = told?.configuration
         former?.asOf = new.asOf
         former?.logIndex = new.logIndex
-        if former != new { leastIndex = new.asOf } else if let told, now - told.at < LeaseTiming.interval { return }
+        if former != new {
+            leastIndex = new.asOf
+        } else if let told, told.configuration.asOf >= awaited ?? .zero, now - told.at < LeaseTiming.interval {
+            return
+        }
         told = (new, now)
         tell(.configure(new), &effects)
     }
@@ -125,11 +132,12 @@ extension HolderConfiguration {
         let foreign = domains.filter { $0.ownership?.pool != identity.pool && state.machine(withUUID: $0.uuid) == nil }.map(\.uuid)
         let fence = server.fence(in: identity.boot)
         let isWanted = !state.storageJobs(on: server.id).isEmpty || !state.backups.jobs(on: server.id).isEmpty
-        let hasJobs = state.guardsStorageJobs(on: server) && (isWorking || isWanted)
+        let hasLock = state.guardedLock(of: server.id) != nil
+        let hasJobs = hasLock || state.guardsStorageJobs(on: server) && (isWorking || isWanted)
         self.init(
             owner: SlotOwner(pool: identity.pool, generation: identity.generation, server: server.id), asOf: state.appliedIndex,
             session: server.session, terms: terms, slot: terms?.slots?.isSeen(in: facts) == true ? server.lease.slot : nil,
-            needsLease: exempt.count < machines.count || fence?.isLeft(among: domains, of: identity.pool) == true,
+            needsLease: hasLock || exempt.count < machines.count || fence?.isLeft(among: domains, of: identity.pool) == true,
             unprotected: exempt + foreign, hasStorageJobs: hasJobs, fenced: fence?.session, logIndex: logIndex)
     }
 }

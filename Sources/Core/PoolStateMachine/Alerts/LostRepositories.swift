@@ -95,9 +95,10 @@ struct LostRepositories {
         fencedServers.formUnion(fenced)
         let fencedNames = servers.filter { fenced.contains($0.id) }.map(\.name)
         let group = MachineGroup(waiting.compactMap(state.machines.stored))
+        let failure = (lacking + servers).filter(\.isUp).compactMap { $0.connectionReport(at: place.location)?.failure }.first
         let message = Message.alertRepositoryLost(
             repository: repository.name, everywhere: unreachable.contains(repository.id), servers: lacking.map(\.name), count: group.count,
-            vms: group.names, fenced: fencedNames, slots: isNeededByAll)
+            vms: group.names, fenced: fencedNames, slots: isNeededByAll, cause: failure?.causeOfAlert)
         findings.append(
             AlertFinding(
                 subject, group.isEmpty ? .warning : .critical, message, extent: max(1, lacking.count) + fenced.count,

@@ -16,6 +16,10 @@ struct PoolSecrets {
                 (access.secretAccessKey + access.privateKey).utf8,
                 .exposedTargetCredentials(name: target.name, sftp: !access.privateKey.isEmpty))
         }
+        for use in state.storageUsers {
+            guard let source = use.source else { continue }
+            add(source.secret.utf8, .exposedSourceSecret(backups: use.repository == nil, name: use.name))
+        }
         add(state.alerts.settings.mailPassword.utf8, .exposedMailPassword)
         add(state.alerts.settings.webhook.utf8, .exposedWebhook)
         add(state.authority.web?.privateKey ?? [], .exposedWebCertificate)

@@ -8,7 +8,9 @@ import VMConfigFile
 enum BackupCommands {
     static func carryOut(_ command: BackupCommand, _ state: inout PoolState) throws(Refused) -> CommandResult {
         switch command {
-        case .putTarget(let definition, let isNew): try state.backups.put(definition, isNew: isNew, &state.context)
+        case .putTarget(let definition, let isNew):
+            try SourceReview(state).check(definition)
+            try state.backups.put(definition, isNew: isNew, &state.context)
         case .removeTarget(let name):
             if let task = state.restoringTask(from: name) { throw Refused(.backupConflict, .backupTargetBusy(name: name, task: task)) }
             try state.backups.removeTarget(name, &state.context)

@@ -35,7 +35,9 @@ struct DiskMoveReview {
         guard volume.repository != repository.id else {
             throw Refused(.invalidValue, .diskAlreadyThere(volume: volume.name, repository: repository.name))
         }
-        try requireMovable(volume)
+        // An ISO file reaches block storage only by a move.
+        let kinds = [repository, state.repositories[volume.repository]].compactMap { $0?.place.kind }
+        try requireMovable(volume, orISO: kinds.contains(where: \.needsActivation))
         let machine = try user(of: volume)
         let carried = CarriedDisks(repository: repository, volumes: [volume])
         try requirePermission(for: carried, of: machine)
@@ -124,7 +126,7 @@ struct DiskMoveReview {
     private func isLocal(_ repository: Repository) -> Bool { state.servers(seeing: repository).count == 1 }
 
     private func roomiest(on server: Server) -> Repository? {
-        let own = state.repositories.values.filter { server.sees($0.place.identity) && $0.job == nil && isLocal($0) }
+        let own = state.repositories.values.filter { server.sees($0.place.identity) && $0.job == nil && $0.takesDisks && isLocal($0) }
         func room(_ repository: Repository) -> Mebibytes { state.space(of: repository).map { min($0.available, $0.unallocated) } ?? .zero }
         return own.sorted { $0.id < $1.id }.max { room($0) < room($1) }
     }
@@ -150,8 +152,10 @@ struct DiskMoveReview {
         throw Refused(.machineStateForbids, .diskPathNotReplaceable(path: first.1, vm: machine.name))
     }
 
-    private func requireMovable(_ volume: Volume) throws(Refused) {
-        guard volume.kind == .disk || volume.isFirstBoot else { throw Refused(.volumeStateForbids, .onlyDisksMove(volume: volume.name)) }
+    private func requireMovable(_ volume: Volume, orISO: Bool = false) throws(Refused) {
+        guard volume.kind == .disk || volume.isFirstBoot || orISO && volume.kind == .iso else {
+            throw Refused(.volumeStateForbids, .onlyDisksMove(volume: volume.name))
+        }
         try state.storage.requireReady(volume)
         try state.storage.requireUnread(volume)
     }
@@ -171,6 +175,7 @@ struct DiskMoveReview {
 
     private func check(_ carried: CarriedDisks, of machine: VirtualMachine?) throws(Refused) {
         let repository = carried.repository
+        for volume in carried.volumes { try repository.requireSuitable(for: volume.kind) }
         if let job = repository.job {
             throw Refused(.volumeStateForbids, .repositoryBeingPrepared(repository: repository.name, task: job))
         }

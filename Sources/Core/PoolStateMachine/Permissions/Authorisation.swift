@@ -116,6 +116,9 @@ enum Authorisation {
         case .volume, .createVolume, .template, .createTemplate: .own
         case .maintain(.evacuate), .maintain(.bringBack), .maintain(.rebootPool), .maintain(.balance): .manage
         case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
+        case .addRepository(let definition) where definition.source != nil: .administer
+        case .repository(_, .source): .administer
+        case .repository(_, .lock), .repository(_, .unlock): nil
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
@@ -134,6 +137,7 @@ enum Authorisation {
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
         case .backup(.report): return true
+        case .repository(_, .lock(let named, _)), .repository(_, .unlock(let named, _)): return named == server
         case .addressReported(let report): return report.server == server
         case .restore(.reportTest(_, let named, _)): return named == server
         case .maintain(.report(let named, _, _)), .network(.report(let named, _, _)): return named == server

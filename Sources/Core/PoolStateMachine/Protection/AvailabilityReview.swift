@@ -70,7 +70,9 @@ struct AvailabilityReview {
 
     func automaticPlace() -> SlotPlace? { SlotCensus(of: state).best(in: state).map { .repository($0) } }
 
-    static func mayHoldSlots(_ repository: Repository) -> Bool { repository.place.kind.isShareable && repository.job == nil }
+    static func mayHoldSlots(_ repository: Repository) -> Bool {
+        repository.place.kind.isShareable && repository.takesDisks && repository.job == nil
+    }
 
     private func place(in reference: RepositoryReference) throws(Refused) -> SlotPlace {
         let repository = try state.storage.existing(reference)

@@ -29,7 +29,7 @@ enum LeaseCommands {
         let server = try state.serverTable.existing(reference)
         guard server.lease.fence == nil else { return .server(server.id) }
         guard server.session == session else { throw Refused(.staleSession, .serverCannotBeFenced(server: server.name)) }
-        guard !state.protectedMachines(on: server.id).isEmpty else {
+        guard !state.protectedMachines(on: server.id).isEmpty || !state.locksEndedByFence(of: server.id).isEmpty else {
             throw Refused(.protectionUnavailable, .nothingToFence(server: server.name))
         }
         order(server, .requested, &state)
@@ -39,6 +39,7 @@ enum LeaseCommands {
     /// Without slots nothing renews the lease of a stopped agent. So its machines run on unprotected, until it confirms them again.
     static func release(_ server: Server, _ state: inout PoolState) {
         guard let terms = state.leaseTerms, terms.slots == nil else { return }
+        state.storage.unguardLocks(of: server.id)
         let (holder, index) = (server.lease.holder, state.appliedIndex)
         state.serverTable.changeLease(of: server.id, at: index) {
             $0.holder = HolderReport(state: holder.state, freezeCount: holder.freezeCount)
@@ -120,6 +121,7 @@ enum LeaseCommands {
         let ended = state.machines.placements(on: server.id).filter { placement in
             !bound.contains(placement.machine) || state.machines[placement.machine]?.placement?.epoch != placement.epoch
         }
+        for repository in state.locksEndedByFence(of: server.id) { state.storage.setLock(nil, of: repository) }
         // The session is closed first: nothing that follows may wait for this server.
         state.serverTable.fence(
             server.id, ServerFence(boot: boot, session: server.session, cause: cause, ended: ended), at: state.appliedIndex)

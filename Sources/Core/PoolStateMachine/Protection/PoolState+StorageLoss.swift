@@ -4,7 +4,7 @@ package import PoolModel
 
 // One server alone has lost a repository. The master decides when to act, and the state says which machines may be ended for that.
 extension PoolState {
-    /// The folder repositories that are gone or hang on this server, that most other servers can use, and that a protected machine of the
+    /// The shared repositories that are gone or hang on this server, that most other servers can use, and that a protected machine of the
     /// server writes to.
     package func repositoriesLost(by server: Server) -> [RepositoryPlace] {
         guard server.isSessionOpen, server.isReachable else { return [] }
@@ -66,6 +66,6 @@ extension Server {
 extension VirtualMachine {
     /// A CD does not count: the guest works without it.
     fileprivate func writes(to place: RepositoryPlace) -> Bool {
-        requirements.disks.contains { $0.access.isWritten && StoragePath.isBelow($0.path, place.location) }
+        requirements.disks.contains { $0.access.isWritten && place.encloses($0.path) }
     }
 }

@@ -101,9 +101,12 @@ package struct ProtectionReview {
         guard state.formatVersion >= Self.format, let server = state.servers[id], server.isSessionOpen else { return nil }
         let known = server.lease.holder
         let hasNewTerms = report.state == .ready && terms.map { known.asOf < $0.since && $0.since <= report.asOf } == true
+        let confirmsLock = state.storage.locked(by: id).compactMap(\.lock).contains {
+            $0.isGuarded && known.asOf < $0.takenAt && $0.takenAt <= report.asOf
+        }
         let hasFreezeChanged = report.isFrozen != known.isFrozen || report.freezeCount > known.freezeCount
         guard
-            report.state != known.state || report.seesSlots != known.seesSlots || hasNewTerms || hasFreezeChanged
+            report.state != known.state || report.seesSlots != known.seesSlots || hasNewTerms || hasFreezeChanged || confirmsLock
                 || !confirmed(by: report, on: id).isEmpty
         else { return nil }
         return .lease(server: id, session: server.session, .holder(report))

@@ -58,7 +58,7 @@ package struct SlotCensus: Sendable {
 
     private static func hosts(in state: PoolState) -> [Server] { state.activeServers.filter { $0.roles.contains(.virtualMachine) } }
 
-    /// The folder repositories that more than half of the servers with machines see, and at least two. By number.
+    /// The shared repositories that more than half of the servers with machines see, and at least two. By number.
     private static func candidates(in state: PoolState) -> [(place: RepositoryPlace, servers: Int)] {
         let hosts = hosts(in: state)
         guard hosts.contains(where: { $0.lease.holder.state != .missing }) else { return [] }

@@ -25,9 +25,13 @@ extension PoolStorage {
     {
         try requireRoomForJob()
         // Another pool has taken this repository away.
-        if definition.takesOver, let known = repository(.named(definition.name)), known.job == nil,
+        if definition.takesOver, var known = repository(.named(definition.name)), known.job == nil,
             known.place.location == definition.place.location
         {
+            if let source = definition.source {
+                known.source = source
+                store(known, at: context.index)
+            }
             return beginJob(
                 .prepareRepository, about: .repository(known.id), named: known.name.text, nil, [.takeOver(known.id)], pool, &context)
         }
@@ -42,7 +46,10 @@ extension PoolStorage {
         }
         try RepositoryReview(self, pool.servers).check(definition.place, on: server)
         let id = RepositoryID(context.index.number)
-        store(Repository(id: id, name: definition.name, place: definition.place, job: context.newTask), at: context.index)
+        var repository = Repository(id: id, name: definition.name, place: definition.place, job: context.newTask)
+        repository.source = definition.source
+        if definition.place.kind.isThick { repository.overcommitPercent = 100 }
+        store(repository, at: context.index)
         context.note(
             .repository, definition.name.text, .repositoryAdded,
             .repositoryBeingAdded(repository: definition.name, kind: definition.place.kind, location: definition.place.location))
@@ -60,7 +67,8 @@ extension PoolStorage {
     // MARK: Changing
 
     mutating func carryOut(
-        _ request: RepositoryRequest, on reference: RepositoryReference, _ pool: StorageSurroundings, _ context: inout ApplyContext
+        _ request: RepositoryRequest, on reference: RepositoryReference, guardsLock: Bool, _ pool: StorageSurroundings,
+        _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         var repository = try existing(reference)
         switch request {
@@ -74,7 +82,23 @@ extension PoolStorage {
             for object in [former, name] {
                 context.note(.repository, object.text, .repositoryChanged, .repositoryRenamed(former: former, repository: name))
             }
+        case .source(var source):
+            if source.version.isEmpty { source.version = repository.source?.version ?? "" }
+            repository.source = source
+            store(repository, at: context.index)
+            context.note(.repository, repository.name.text, .repositoryChanged, .sourceWasChanged(repository: repository.name))
+        case .lock(let server, let session):
+            _ = try pool.servers.server(server, in: session)
+            if repository.lock?.server != server { try repository.requireUnlocked(pool.servers) }
+            var lock = RepositoryLock(server: server, takenAt: context.index)
+            lock.isGuarded = guardsLock
+            setLock(lock, of: repository.id)
+        case .unlock(let server, let takenAt):
+            if repository.lock?.server == server, repository.lock?.takenAt == takenAt { setLock(nil, of: repository.id) }
         case .overcommit(let percent):
+            guard !repository.place.kind.isThick || percent == 100 else {
+                throw Refused(.invalidValue, .repositoryIsThick(repository: repository.name))
+            }
             guard PoolLimits.overcommitPercents.contains(percent) else {
                 throw Refused(.invalidValue, .repositoryOvercommitOutOfRange(percent: percent))
             }
@@ -98,6 +122,8 @@ extension PoolStorage {
         if let job = jobs.first(where: { $0.server != nil }) {
             throw Refused(.repositoryInUse, .repositoryUsedByTask(repository: repository.name, task: job.id))
         }
+        // The same LUN could be added again, with a second lock.
+        try repository.requireUnlocked(pool.servers)
         try requireNoMirror(in: repository, pool.machines)
         let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0, in: pool.machines) }
         let user = users.compactMap { pool.machines.stored($0)?.machine.name }.min()

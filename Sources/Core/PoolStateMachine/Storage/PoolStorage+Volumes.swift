@@ -237,7 +237,8 @@ extension PoolStorage {
         try requireRoomForJob()
         let growth = size - volume.size
         try pool.accounts.checkQuota(of: volume.group, for: growth, pool.machines, volumes, at: context.time)
-        try RepositoryRoom(self, pool.servers).require([(volume.repository, growth, .zero)])
+        let isThick = repositories[volume.repository]?.place.kind.isThick == true
+        try RepositoryRoom(self, pool.servers).require([(volume.repository, growth, isThick ? growth : .zero)])
         var resizing = volume
         resizing.state = .resizing(context.newTask)
         resizing.reserved = growth

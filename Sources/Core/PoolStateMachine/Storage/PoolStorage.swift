@@ -34,10 +34,10 @@ struct PoolStorage: Sendable {
     /// The jobs that have not ended.
     var jobs: [TaskID: StorageJob] { box[0].jobs.all }
 
-    /// The repositories in folders that contain one of the paths, the innermost first.
+    /// The repositories whose folders contain one of the paths, the innermost first.
     func folders(around paths: [String]) -> [RepositoryPlace] {
         repositories.values.map(\.place).filter { place in
-            place.kind.hasFiles && paths.contains { StoragePath.isBelow($0, place.location) }
+            paths.contains(where: place.encloses)
         }.sorted { ($1.location.utf8.count, $0.identity) < ($0.location.utf8.count, $1.identity) }
     }
 

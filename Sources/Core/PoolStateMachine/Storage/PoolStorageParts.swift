@@ -19,6 +19,7 @@ extension PoolStorage {
         let content = content
         var parts = PoolStorageParts()
         parts.repositories = slice.of(content.repositories)
+        if slice.round != nil { parts.repositories = parts.repositories.map(\.withoutSecrets) }
         parts.volumes = content.volumes.values(in: slice)
         parts.templates = slice.of(content.templates)
         parts.snapshots = slice.of(content.snapshots.all)

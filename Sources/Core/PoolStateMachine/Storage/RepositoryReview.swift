@@ -50,7 +50,7 @@ struct RepositoryReview {
         case .san, .ceph:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
             guard names.count == (place.kind == .san ? 1 : 2), names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
-                throw Refused(.invalidValue, .repositoryPathInvalid)
+                throw Refused(.invalidValue, .sourceAddressInvalid)
             }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)

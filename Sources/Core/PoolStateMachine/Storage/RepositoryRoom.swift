@@ -54,7 +54,10 @@ struct RepositoryRoom {
             // A repository that no server sees now is checked by the server that makes the volume.
             guard let space = space(of: repository) else { continue }
             let own = needs.filter { $0.repository == repository.id }
-            try require(data: own.reduce(.zero) { $0 + $1.data }, in: repository, space)
+            let kind = repository.place.kind
+            // A volume without new data is there already, for example in the bin.
+            let data: [Mebibytes] = own.map { kind.isThick && $0.data > .zero ? kind.allocation(for: $0.size) : $0.data }
+            try require(data: data.reduce(.zero) { $0 + $1 }, in: repository, space)
             try require(size: own.reduce(.zero) { $0 + $1.size }, in: repository, space)
         }
     }
@@ -75,7 +78,8 @@ struct RepositoryRoom {
             .storageFull,
             .repositoryOvercommitted(
                 repository: repository.name, allocationLimit: space.allocationLimit, limitPercent: repository.overcommitPercent,
-                allocated: space.allocated, size: size, raisable: PoolLimits.overcommitPercents.contains(percent), percent: percent))
+                allocated: space.allocated, size: size,
+                raisable: !repository.place.kind.isThick && PoolLimits.overcommitPercents.contains(percent), percent: percent))
     }
 
     /// The repositories of which 80 % or 90 % are used, with this number.

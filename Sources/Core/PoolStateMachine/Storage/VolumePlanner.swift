@@ -140,7 +140,9 @@ struct VolumePlanner {
             throw Refused(.volumeStateForbids, .repositoryBeingPrepared(repository: repository.name, task: job))
         }
         try state.storage.requireFree(definition.name, seenBy: state.visibility(of: principal))
+        try repository.requireSuitable(for: definition)
         let content = try content(of: definition, in: repository)
+        let size = repository.place.kind.isThick ? repository.place.kind.allocation(for: content.size) : content.size
         var file = definition.kind.file(named: definition.name, in: repository.place.kind)
         // A renamed volume keeps its file.
         if state.volumes.at(repository.place.path(of: file)) != nil, let other = VolumeName("\(definition.name.text.prefix(80))-\(id)") {
@@ -150,7 +152,7 @@ struct VolumePlanner {
         let isManager = state.role(of: principal).map { $0 >= .manager } ?? false
         let isFirstBoot = if case .firstBoot = definition.origin { true } else { definition.isFirstBoot && definition.origin.isFromOutside }
         var volume = Volume(
-            id: id, name: definition.name, kind: definition.kind, repository: repository.id, file: file, size: content.size,
+            id: id, name: definition.name, kind: definition.kind, repository: repository.id, file: file, size: size,
             state: .making(state.context.newTask), owner: owners.owner, group: owners.group,
             // The uploads of a manager need no further approval. A copy can have the secrets of a machine.
             isApproved: isManager && definition.kind != .disk && definition.origin.isFromOutside && !definition.isPrivate,
@@ -196,5 +198,24 @@ extension VolumeOrigin {
         case .backup, .upload, .download, .imported, .adopted: true
         case .empty, .savedState, .copy, .firstBoot, .restored, .exported: false
         }
+    }
+}
+
+extension Repository {
+    func requireSuitable(for kind: VolumeKind) throws(Refused) {
+        guard !takesDisks, [.disk, .templateDisk, .snapshot].contains(kind) else { return }
+        throw Refused(.invalidValue, .repositoryTakesNoDisks(repository: name))
+    }
+
+    fileprivate func requireSuitable(for definition: VolumeDefinition) throws(Refused) {
+        try requireSuitable(for: definition.kind)
+        let isFile =
+            switch definition.origin {
+            case .upload, .download: true
+            default: definition.kind == .package
+            }
+        guard isFile, place.kind.needsActivation else { return }
+        throw Refused(
+            .invalidValue, .repositoryTakesNoFiles(repository: name, movable: definition.kind != .package, volume: definition.name))
     }
 }

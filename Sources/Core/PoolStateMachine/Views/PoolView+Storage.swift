@@ -4,10 +4,10 @@ package import PoolModel
 extension PoolView {
     /// The repositories by name.
     package var repositories: [Repository] {
-        visibility == .nothing ? [] : state.repositories.values.sorted { $0.name < $1.name }
+        visibility == .nothing ? [] : state.repositories.values.map(\.withoutSecrets).sorted { $0.name < $1.name }
     }
 
-    package func repository(_ id: RepositoryID) -> Repository? { visibility == .nothing ? nil : state.repositories[id] }
+    package func repository(_ id: RepositoryID) -> Repository? { visibility == .nothing ? nil : state.repositories[id]?.withoutSecrets }
     package func repository(named name: RepositoryName) -> Repository? { repositories.first { $0.name == name } }
 
     /// The volumes in no order. They are not copied.

@@ -132,14 +132,19 @@ struct AgentProcess {
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
         if configuration.hypervisor == .xen { storageSettings.dmsetup = "/sbin/dmsetup" }
         if configuration.hypervisor == .xen { storageSettings.guestAgents = GuestAgentSockets.folder }
+        if configuration.hypervisor != .xen { storageSettings.runFolder = "\(directory.path)/run" }
+        storageSettings.server = ServerID(configuration.server)
         storageSettings.dataFolder = directory.path
         storageSettings.captureFolder = "\(directory.path)/captures"
         if configuration.hypervisor == .simulated {
             storageSettings.savedStatePath = try SimulatedHostFolder(directory.path).savedStateFiles()
         }
         let restic = ResticStore(BackupStoreSettings(folder: "\(directory.path)/backup"))
+        let locks = RepositoryLocks(server: ServerID(configuration.server))
         let volumes = VolumeStorage(
-            pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings, backups: restic)
+            pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings, backups: restic,
+            locks: locks)
+        let connections = configuration.hypervisor == .witness ? nil : ConnectionKeeper(stored, storage: volumes)
         let checks = AgentChecks(
             ServerChecks(.real, hypervisor: configuration.hypervisor, directory: directory), log: Logger(label: "ovm.doctor"))
         let power: any PowerPort =
@@ -151,6 +156,7 @@ struct AgentProcess {
         let loop = try await makeLoop(
             configuration, storage, stored, hypervisor, network, renewal, volumes, backups, checks, power, loops.next())
         await backups.connect(to: loop)
+        await locks.connect(to: loop)
         networks?.hypervisor.connect(to: loop)
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
@@ -204,6 +210,7 @@ struct AgentProcess {
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await backups.run() }, { await restoreTests.run() }, { await networks?.run(beside: loop) },
                     { await leases.keepNote(boot: boot, loop) }, { await address.run(in: loop) },
+                    { await connections?.run(beside: loop) },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])

@@ -118,8 +118,8 @@ enum ProtectionWords {
         /dev/disk/by-id/… or /dev/mapper/….
         """,
         .slotRepositoryNotShared: """
-        Repository {repository} cannot hold the slots. It must be a folder that is ready, and at least two servers must see it. => \
-        Choose another repository[ from `ovm storage ls`].{@storage-ls}
+        Repository {repository} cannot hold the slots. It must be ready, be no thin pool or SMB share, and at least two servers must \
+        see it. => Choose another repository[ from `ovm storage ls`].{@storage-ls}
         """,
         .slotsAreNoDisk: "{path} holds the slots of the pool's leases, so no virtual machine may use it. => Choose another disk.",
         .slotsChanged: """

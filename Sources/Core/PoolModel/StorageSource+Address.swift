@@ -1,0 +1,81 @@
+// Root passes the parts of a source to other programs. So no part may be an option or a separator of these.
+extension StorageSource {
+    /// The first data format with sources and locks.
+    package static let format = 6
+    private static let mostHosts = 16
+    private static let textBytes = 255
+
+    /// Reads an address as an operator writes it. `fault` checks the parts.
+    ///
+    /// The forms `nfs://HOST`, `smb://HOST` and `iscsi://PORTALS` are for a scan, and have no path.
+    ///
+    /// - Returns: nil for an unknown form, and for portals beside storage that is no SAN.
+    package init?(address: String, portals: [String] = [], user: String = "", secret: String = "") {
+        if address.hasPrefix("san:") {
+            self.init(kind: .san, hosts: portals, path: Self.multipathName(of: address.dropFirst(4)), user: user, secret: secret)
+            return
+        }
+        let schemes: [(text: String, kind: StorageProtocol)] = [("nfs://", .nfs), ("smb://", .smb), ("ceph://", .ceph), ("iscsi://", .san)]
+        guard let scheme = schemes.first(where: { address.hasPrefix($0.text) }) else { return nil }
+        let rest = address.dropFirst(scheme.text.count)
+        let list = rest.prefix { $0 != "/" }
+        let tail = rest[list.endIndex...]
+        var path = tail.split(separator: "/").joined(separator: "/")
+        guard !list.isEmpty, scheme.kind == .san ? path.isEmpty : portals.isEmpty else { return nil }
+        // NFS 4 can export its root.
+        if scheme.kind == .nfs && !tail.isEmpty || scheme.kind == .smb && !path.isEmpty { path = "/" + path }
+        let hosts = list.split(separator: ",", omittingEmptySubsequences: false).map { String($0) }
+        self.init(kind: scheme.kind, hosts: hosts + portals, path: path, user: user, secret: secret)
+    }
+
+    /// Multipath writes the type of the identifier before a WWN.
+    private static func multipathName(of text: Substring) -> String {
+        let lower = text.lowercased()
+        let digits = lower.dropFirst(lower.hasPrefix("0x") ? 2 : lower.hasPrefix("naa.") ? 4 : 0)
+        guard !digits.isEmpty, digits.allSatisfy(\.isHexDigit) else { return String(text) }
+        return digits.count == 16 || digits.count == 32 ? "3\(digits)" : String(digits)
+    }
+
+    /// The reason why the pool refuses this source. It repeats no value, because a secret may have been typed in the wrong place.
+    package var fault: Message? {
+        let versions = kind == .nfs ? ["", "3", "4", "4.0", "4.1", "4.2"] : [""]
+        guard hasValidHosts, path.isEmpty || hasValidPath, versions.contains(version) else { return .sourceAddressInvalid }
+        return hasValidCredentials ? nil : Message.sourceCredentialsInvalid(kind: kind.rawValue, limit: Self.textBytes)
+    }
+
+    /// The reason why the pool does not store this source. Only a scan needs no path.
+    package var faultOfConnection: Message? { path.isEmpty ? Message.sourceAddressInvalid : fault }
+
+    private var hasValidHosts: Bool {
+        let counts: ClosedRange<Int> =
+            switch kind {
+            case .nfs, .smb: 1...1
+            case .san: 0...Self.mostHosts
+            case .ceph: 1...Self.mostHosts
+            }
+        return counts.contains(hosts.count) && Set(hosts).count == hosts.count
+            && hosts.allSatisfy { $0.utf8.count <= Self.textBytes && BackupAddress.server($0[...]) != nil }
+    }
+
+    private var hasValidPath: Bool {
+        guard kind.repositoryKind.hasFiles else { return NameRule.accepts(path, longest: 100) }
+        guard path.utf8.count <= Self.textBytes, StoragePath.isAbsolute(path), path == StoragePath.normalized(path),
+            !StoragePath.climbs(path)
+        else { return false }
+        let names = path.split(separator: "/")
+        return (kind == .nfs || !names.isEmpty) && names.allSatisfy { BackupAddress.isWord($0, "._-+=@$ ") }
+    }
+
+    private var hasValidCredentials: Bool {
+        guard user.utf8.count <= Self.textBytes, secret.utf8.count <= Self.textBytes, secret.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F })
+        else { return false }
+        if user.isEmpty { return secret.isEmpty && kind != .ceph }
+        switch kind {
+        case .nfs: return false
+        case .smb: return BackupAddress.isWord(user[...], "._-@$\\ ")
+        case .san: return !hosts.isEmpty && !secret.isEmpty && BackupAddress.isWord(user[...], "._-@:")
+        // The kernel takes the key within a list of options.
+        case .ceph: return BackupAddress.isWord(user[...], "._-") && BackupAddress.isWord(secret[...], "+/=")
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import AgentCore
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@testable import SimulationKit
+
+@Suite("Shared block storage under faults") struct SharedStorageTests {
+    private func add(_ kind: StorageProtocol, to pool: PoolSimulation) throws -> RepositoryDefinition {
+        let shared = MovingClients.repository(of: nil)
+        let place = RepositoryPlace(kind: kind.repositoryKind, location: kind == .san ? "36a" : "f/36a", identity: shared.place.identity)
+        var definition = RepositoryDefinition(name: shared.name, place: place)
+        definition.source = StorageSource(kind: kind, hosts: ["array"], path: "36a", user: "ovm", secret: "AQ==")
+        pool.submit(.addRepository(definition), to: try pool.theMaster())
+        pool.expect { $0.state.storageJobs.isEmpty && $0.state.activeServers.allSatisfy { $0.sees(place.identity) } }
+        return definition
+    }
+
+    @Test("a machine starts elsewhere when the slots are on block storage", arguments: [StorageProtocol.san, .ceph])
+    func slots(kind: StorageProtocol) throws {
+        let scene = try ProtectedScene(.fast)
+        let definition = try add(kind, to: scene.pool)
+        let change = AvailabilityChange(slots: .repository(.named(definition.name)))
+        scene.pool.submit(.changeSettings(PoolSettingsChange(availability: change)), to: try scene.pool.theMaster())
+        scene.pool.expect { $0.state.leaseTerms?.slots == .repository(definition.place) }
+        scene.pool.advance(milliseconds: 5_000)
+        let server = try scene.server(isMaster: false)
+        let machine = try scene.machine(on: server)
+        scene.mark()
+
+        scene.leases.powerOff(server.id)
+
+        scene.pool.expect(within: 20_000) { _ in scene.events.contains { $0.kind == .started(machine) } }
+    }
+
+    @Test("an owner without machines loses its lock only after its agent was ended", arguments: [false, true], [false, true])
+    func lock(isMaster: Bool, losesPower: Bool) throws {
+        let scene = try ProtectedScene(.fast)
+        let pool = scene.pool
+        let reference = RepositoryReference.named(try add(.san, to: pool).name)
+        let owner = try scene.server(isMaster: isMaster)
+        pool.submit(.stopMachine(try scene.machine(on: owner), force: true), to: owner)
+        pool.expect { $0.state.machines(on: owner.id).isEmpty }
+        let session = try #require(pool.state.servers[owner.id]).session
+        pool.submit(.repository(reference, .lock(owner.id, session)), to: owner, as: .server(owner.id))
+        pool.expect { $0.state.repository(reference)?.lock.map($0.state.isUsable) == true }
+        let run = owner.run
+
+        if losesPower { scene.leases.powerOff(owner.id) } else { scene.leases.cut(.all, of: [owner.id], milliseconds: nil) }
+
+        pool.expect(within: 20_000) { $0.state.repository(reference)?.lock == nil }
+        #expect(!owner.isRunning || owner.run != run)
+    }
+}
