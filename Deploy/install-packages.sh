@@ -16,6 +16,8 @@ case $purpose in
   # systems. The last ones are for the import of disk images and for backups; servers need them, too.
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
+    # The tests of Ceph start a tiny cluster.
+    packages+=(ceph-mon ceph-osd ceph-common qemu-block-extra)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
     packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;
@@ -49,6 +51,9 @@ case $purpose in
   cloud-writers) packages=(debian-archive-keyring iproute2 util-linux mount xorriso gcc python3-dev) ;;
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl openssh-client libfaketime gcc libc6-dev) ;;
+  # For Tests/System/XenLab/shared.sh. Debian also starts the servers: `systemctl disable --now nfs-ganesha smbd nmbd tgt` ends that.
+  shared-storage) packages=(mmdebstrap debian-archive-keyring iproute2 nftables procps lvm2 xorriso)
+    packages+=(nfs-ganesha nfs-ganesha-vfs rpcbind samba tgt ceph-mon ceph-mgr ceph-osd ceph-common) ;;
   # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
   debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;
   # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
@@ -63,7 +68,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory debian-guest benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

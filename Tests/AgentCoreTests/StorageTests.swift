@@ -104,6 +104,23 @@ struct StorageTests {
         #expect(Self.take(&scene).map(\.operation).count == 1)
     }
 
+    @Test("operations that wait for silent storage leave their places to other storage")
+    func passesSilentStorage() throws {
+        var scene = try Self.scene()
+        for number in 1...5 { _ = try Self.create("disk\(number)", in: &scene) }
+        _ = Self.take(&scene)
+        var facts = Self.seen
+        facts.failedChecks = FailedChecks.none.adding(silent: [Self.identity])
+        scene.step(.factsRead(facts))
+        scene.elapse(.seconds(2))
+
+        let other = RepositoryPlace(kind: .folder, location: "/srv/other", identity: UniqueIdentifier(high: 7, low: 7))
+        let name = try #require(RepositoryName("other"))
+        _ = try scene.submit(.addRepository(RepositoryDefinition(name: name, place: other, server: nil)))
+
+        #expect(Self.take(&scene).map(\.operation) == [.prepare(other)])
+    }
+
     @Test("a cancelled task cancels its operation, and ends when the draft is gone")
     func cancels() throws {
         var scene = try Self.scene()

@@ -1,5 +1,11 @@
 /// Compares the file systems that a boot mounts with those that are mounted.
 package struct MountTable: Sendable {
+    /// One mounted file system.
+    package struct Entry: Sendable {
+        package let device: String
+        package let options: [String]
+    }
+
     private let root: String
 
     /// - Parameter root: the folder with `etc` and `proc`.
@@ -7,6 +13,16 @@ package struct MountTable: Sendable {
 
     /// The paths at which something is mounted now.
     package var mounted: Set<String> { Set(mountPoints(in: "/proc/self/mounts")) }
+
+    /// The uppermost mount at a path without links. It does not touch the storage.
+    package func entry(at point: String) -> Entry? {
+        for line in (SystemFile.text(root + "/proc/self/mounts", longest: 16 << 20) ?? "").split(separator: "\n").reversed() {
+            let fields = line.split(separator: " ")
+            guard fields.count >= 4, SharedMounts.unescaped(fields[1]) == point else { continue }
+            return Entry(device: SharedMounts.unescaped(fields[0]), options: fields[3].split(separator: ",").map { String($0) })
+        }
+        return nil
+    }
 
     /// The mount point at or above a path that /etc/fstab lists, but that is not mounted now.
     package func missingMount(above path: String) -> String? {

@@ -59,7 +59,7 @@ package struct SharedMounts: Sendable {
     }
 
     /// The table has octal numbers for spaces and backslashes: getmntent(3).
-    private static func unescaped(_ field: Substring) -> String {
+    static func unescaped(_ field: Substring) -> String {
         let parts = field.split(separator: "\\", omittingEmptySubsequences: false)
         return parts.dropFirst().reduce(String(parts[0])) { text, part in
             text + String(UnicodeScalar(UInt8(part.prefix(3), radix: 8) ?? 0)) + part.dropFirst(3)

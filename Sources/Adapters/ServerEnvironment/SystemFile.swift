@@ -2,11 +2,13 @@ import Glibc
 
 /// Reads files of /proc and /sys. The system does not report their sizes in advance.
 package enum SystemFile {
-    /// The largest number of bytes that are read. All files that this module reads are much shorter.
+    /// The largest number of bytes that are read. Only the table of mounts can be longer.
     private static let longest = 64 * 1_024
 
     /// Returns the text of a file, or nil if it cannot be read. In /sys this may mean that the value is unknown now.
-    package static func text(_ path: String) -> String? {
+    package static func text(_ path: String) -> String? { text(path, longest: longest) }
+
+    static func text(_ path: String, longest: Int) -> String? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }

@@ -1,6 +1,21 @@
 import AgentPorts
 import Dispatch
 import ServerEnvironment
+import Synchronization
+
+/// Gives each repository threads of its own. So the questions to storage that hangs cannot use up those of other storage.
+final class RepositoryThreads: Sendable {
+    private let all = Mutex<[Set<String>: StorageThreads]>([:])
+
+    /// - Parameter locations: those of the repositories that the work touches.
+    func of(_ locations: Set<String>) -> StorageThreads {
+        all.withLock { all -> StorageThreads in
+            let threads = all[locations] ?? StorageThreads()
+            all[locations] = threads
+            return threads
+        }
+    }
+}
 
 /// Runs file work on threads of its own. A file server that does not answer may block such a thread for ever, but nothing else.
 struct StorageThreads: Sendable {

@@ -45,8 +45,10 @@ package final class VolumeStorage: VolumePort {
     let active = ActiveVolumes()
     let san: any StorageDriver
     let ceph: any StorageDriver
+    let connections: StorageConnections
+    private let questions = RepositoryThreads()
     /// Starts of machines wait for these threads, so no copy may use them up.
-    private let resolvers = StorageThreads()
+    private let resolvers = RepositoryThreads()
 
     package init(
         pool: PoolID, images: any ImageWork, settings: VolumeStorageSettings = VolumeStorageSettings(),
@@ -59,8 +61,17 @@ package final class VolumeStorage: VolumePort {
         pace = CopyPace(bytesPerSecond: settings.copyBytesPerSecond)
         guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system) }
         moments = Moments(settings, guests: guests)
-        san = SANDriver(pool: pool, settings: settings, locks: locks)
-        ceph = CephDriver(pool: pool, settings: settings)
+        let san = SANDriver(pool: pool, settings: settings, locks: locks)
+        let ceph = CephDriver(pool: pool, settings: settings)
+        self.san = san
+        self.ceph = ceph
+        connections = StorageConnections(settings) { kind -> any StorageConnector in
+            switch kind {
+            case .nfs, .smb: return MountConnector(pool: pool, settings: settings)
+            case .san: return san
+            case .ceph: return ceph
+            }
+        }
     }
 
     func engine(for place: RepositoryPlace) -> any StorageEngine {
@@ -115,7 +126,7 @@ package final class VolumeStorage: VolumePort {
         let engine = engine(for: place)
         let end = WorkEnd { self.memory.withLock { _ = $0.looks.remove(place) } }
         do throws(StorageStop) {
-            let sighting = try await threads.ask(within: settings.lookTime) { () throws(StorageStop) in
+            let sighting = try await questions.of([place.location]).ask(within: settings.lookTime) { () throws(StorageStop) in
                 defer { end.reach() }
                 let sighting: RepositorySighting?
                 do throws(StorageStop) { sighting = try engine.look() } catch {
@@ -145,7 +156,7 @@ package final class VolumeStorage: VolumePort {
         }
         // The next attempt is in an hour, so a failure needs no answer.
         guard isDue else { return }
-        threads.begin { () throws(StorageStop) in
+        questions.of([place.location]).begin { () throws(StorageStop) in
             try engine.expire()
             try self.moments.tidy(engine)
         }
@@ -176,7 +187,9 @@ package final class VolumeStorage: VolumePort {
         let held = await active.hold([], in: place)
         defer { active.release(held) }
         // Without a time limit, because a later call must not overtake this one.
-        do throws(StorageStop) { try await threads.run { (_) throws(StorageStop) in try engine.store(descriptions) } } catch {
+        do throws(StorageStop) {
+            try await questions.of([place.location]).run { (_) throws(StorageStop) in try engine.store(descriptions) }
+        } catch {
             throw error.failure
         }
     }
@@ -188,21 +201,23 @@ package final class VolumeStorage: VolumePort {
         let held = await active.hold([], in: place)
         defer { active.release(held) }
         do throws(StorageStop) {
-            return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in try work(engine) }
+            return try await questions.of([place.location]).ask(within: Self.listTime) { () throws(StorageStop) in try work(engine) }
         } catch { throw error.failure }
     }
 
     package func probe(_ place: RepositoryPlace) async throws(VolumeError) {
         let engine = engine(for: place)
         do throws(StorageStop) {
-            try await resolvers.ask(within: Self.listTime) { () throws(StorageStop) in try engine.probe() }
+            try await resolvers.of([place.location]).ask(within: Self.listTime) { () throws(StorageStop) in try engine.probe() }
         } catch { throw error.failure }
     }
 
     package func targets(of paths: [String], on server: ServerID) async throws(VolumeError) -> [String: DiskTarget] {
         guard !paths.isEmpty else { return [:] }
+        let known = memory.withLock { $0.looks.union($0.sightings.keys) }
+        let touched = known.filter { place in paths.contains { $0.hasPrefix(place.path(of: "")) } }
         do throws(StorageStop) {
-            return try await resolvers.ask(within: .seconds(30)) { () throws(StorageStop) in
+            return try await resolvers.of(Set(touched.map(\.location))).ask(within: .seconds(30)) { () throws(StorageStop) in
                 var resolver = DiskResolver(on: server, of: self.pool, system: self.settings.system)
                 var targets: [String: DiskTarget] = [:]
                 for path in paths {
@@ -230,7 +245,7 @@ package final class VolumeStorage: VolumePort {
         let held = await active.hold(files, in: place)
         defer { active.release(held) }
         do throws(StorageStop) {
-            return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in
+            return try await questions.of([place.location]).ask(within: Self.listTime) { () throws(StorageStop) in
                 var texts: [String: String] = [:]
                 var left = Self.textsBytes
                 for file in files where left > 0 {
@@ -256,7 +271,7 @@ package final class VolumeStorage: VolumePort {
         guard isFree else { return [] }
         let end = WorkEnd { self.memory.withLock { $0.searches[place, default: 1] -= 1 } }
         do throws(StorageStop) {
-            return try await threads.ask(within: settings.lookTime) { () throws(StorageStop) in
+            return try await questions.of([place.location]).ask(within: settings.lookTime) { () throws(StorageStop) in
                 defer { end.reach() }
                 return try engine.missing(among: files)
             }

@@ -1,3 +1,4 @@
+import CLinuxFiles
 package import PoolModel
 import ServerEnvironment
 
@@ -29,8 +30,16 @@ package struct VolumeStorageSettings: Sendable {
     package var qemuNBD = "/usr/bin/qemu-nbd"
     package var setpriv = "/usr/bin/setpriv"
     package var lvm = "/sbin/lvm"
+    /// The folder with the settings of open-iscsi and multipath, and with LVM's copies of its metadata.
+    var sanConfiguration = "/etc"
+    /// Replaces the device mapper in tests.
+    var lunMapper: (any LUNMapper)?
     /// Nil if the hypervisor is simulated. Its guests have no devices.
     package var dmsetup: String?
+    /// The folder with `rbd`, `rados` and `ceph`.
+    package var cephPrograms = "/usr/bin"
+    /// Whether FUSE stands in for the kernel's RBD devices.
+    package var simulatesCephDevices = false
     package var thinDelta = "/usr/sbin/thin_delta"
     /// The agent's data directory. It has the server's keys, so it must not be in a repository.
     package var dataFolder = "/var/lib/ovm"
@@ -46,6 +55,12 @@ package struct VolumeStorageSettings: Sendable {
     package var savedStatePath: @Sendable (SavedStateLocation) -> String = { $0.path(own: "/var/lib/xen/save/ovm") }
     /// The folder of sysfs(5).
     package var system = "/sys"
+    /// A connection counts as unreachable if its check takes longer.
+    var connectionTime: Duration = .seconds(20)
+    /// The folder that is used as `/` for the programs of NFS and SMB.
+    var filerPrograms = ""
+    /// Whether an open file is on a share, which may have no hard links.
+    var isOnSMB: @Sendable (Int32) -> Bool = { ovm_is_on_smb($0) == 1 }
     var mountTable = MountTable()
     var sharedMounts = SharedMounts()
     /// The folder with the devices of volume groups.

@@ -88,6 +88,28 @@ static inline int ovm_is_on_xfs(int descriptor) {
     return syscall(SYS_fstatfs, descriptor, status) == 0 && status[0] == 0x58465342;
 }
 
+/* Sets or clears the flag of `chattr +i`; ioctl_iflags(2). */
+static inline int ovm_set_immutable(int descriptor, int is_on) {
+    int flags = 0;
+    if (ioctl(descriptor, FS_IOC_GETFLAGS, &flags) != 0) return -1;
+    flags = is_on ? flags | FS_IMMUTABLE_FL : flags & ~FS_IMMUTABLE_FL;
+    return ioctl(descriptor, FS_IOC_SETFLAGS, &flags);
+}
+
+/* Switches an open file to direct I/O; fcntl(2). */
+static inline int ovm_bypass_cache(int descriptor) { return fcntl(descriptor, F_SETFL, __O_DIRECT); }
+
+/* Renames a file, unless the new name exists; renameat2(2). */
+static inline int ovm_rename_to_new(int folder, const char *name, int target, const char *other) {
+    return (int)syscall(SYS_renameat2, folder, name, target, other, 1 /* RENAME_NOREPLACE */);
+}
+
+/* 1 if the file is on a share of SMB; fstatfs(2). */
+static inline int ovm_is_on_smb(int descriptor) {
+    long status[32];
+    return syscall(SYS_fstatfs, descriptor, status) == 0 && (status[0] == 0xFE534D42 || status[0] == 0xFF534D42);
+}
+
 /* Switches off links, devices and setuid programs on a mount and on all mounts below it; mount_setattr(2), Linux 5.14. */
 static inline int ovm_protect_mounts(const char *point) {
     uint64_t attributes[4] = {0x200006 /* MOUNT_ATTR_NOSYMFOLLOW | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID */};

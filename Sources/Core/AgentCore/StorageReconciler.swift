@@ -17,6 +17,7 @@ struct StorageReconciler: Sendable {
         var progressedAt: MonotonicInstant
         var isCancelled = false
         var isBackup = false
+        var repositories: Set<UniqueIdentifier> = []
         /// Nil while the operation runs.
         var result: StorageOperationResult?
     }
@@ -124,15 +125,21 @@ struct StorageReconciler: Sendable {
         let isSettling = if case .move(.settle) = operation { true } else { false }
         let isShort = operation.isUpload || job.isCancelled || isSettling
         let tenant = state.tenant(ofJob: job.id)
-        guard isShort || hasPlace(for: tenant, among: pass.places) else { return }
+        // Work that waits for silent storage takes no place from the work on other storage.
+        let silent = state.servers[pass.server]?.facts?.failedChecks.silent ?? []
+        let repositories = Set(operation.touchedRepositories.map(\.identity))
+        guard isShort || hasPlace(for: tenant, among: pass.places, ignoring: repositories.isDisjoint(with: silent) ? silent : []) else {
+            return
+        }
         works[attempt] = Work(phase: operation.phase, isUpload: operation.isUpload, tenant: tenant, progressedAt: pass.now)
+        works[attempt]?.repositories = repositories
         effects.append(.performStorage(attempt, operation))
         if job.isCancelled { cancel(attempt, &effects) }
     }
 
     /// One tenant gets at most half of the places, and one place is left for managers.
-    private func hasPlace(for tenant: Tenant?, among places: Int) -> Bool {
-        let running = works.values.filter { $0.result == nil && !$0.isUpload && !$0.isBackup }
+    private func hasPlace(for tenant: Tenant?, among places: Int, ignoring silent: [UniqueIdentifier]) -> Bool {
+        let running = works.values.filter { $0.result == nil && !$0.isUpload && !$0.isBackup && $0.repositories.isDisjoint(with: silent) }
         guard running.count < places, let tenant else { return running.count < places }
         return running.count { $0.tenant == tenant } < max(1, places / 2) && running.count { $0.tenant != nil } < max(1, places - 1)
     }
@@ -154,6 +161,24 @@ struct StorageReconciler: Sendable {
             guard work.result == nil else { return nil }
             let isPaused = work.isUpload && now - work.progressedAt >= Self.uploadPause
             return TaskProgress(task: attempt.job, phase: isPaused ? .uploadPaused : work.phase, permille: work.permille)
+        }
+    }
+}
+
+extension StorageOperation {
+    fileprivate var touchedRepositories: [RepositoryPlace] {
+        switch self {
+        case .backup: []
+        case .prepare(let place), .takeOver(let place, _), .emptyBin(let place): [place]
+        case .create(let volume, _), .keepMemory(let volume, _), .restoreMemory(let volume, _), .restore(let volume, _),
+            .fetch(let volume, _, _), .receive(let volume, _, _, _, _), .download(let volume, _, _, _), .writeFirstBoot(let volume, _),
+            .adopt(let volume), .resize(let volume, _), .delete(let volume), .move(.discard(let volume)):
+            [volume.repository]
+        case .copy(let volume, let other, _), .importDisk(let volume, let other, _, _), .move(.mirror(let volume, let other, _)),
+            .move(.settle(let volume, let other)):
+            [volume.repository, other.repository]
+        case .snapshot(let clones, _): clones.map(\.place.repository)
+        case .export(let volume, let disks, _): [volume.repository] + disks.map(\.place.repository)
         }
     }
 }

@@ -44,9 +44,11 @@ package struct AgentPortSet: Sendable {
 extension HypervisorPort {
     /// Returns the facts of this server, with those of the repositories that it sees.
     package func facts(seeing places: [RepositoryPlace], through volumes: (any VolumePort)?) async throws(HypervisorError) -> ServerFacts {
-        let facts = try await facts()
-        guard let volumes, !places.isEmpty else { return facts }
-        return facts.seeing(await volumes.sightings(of: places))
+        var facts = try await self.facts()
+        guard let volumes else { return facts }
+        if !places.isEmpty { facts = facts.seeing(await volumes.sightings(of: places)) }
+        facts.connections = volumes.connectionFacts()
+        return facts
     }
 }
 

@@ -90,7 +90,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package init(_ target: BackupTargetDefinition) {
             name = target.name.text
             identity = target.identity
-            address = target.access.address
+            address = target.access.source?.description ?? target.access.address
             compresses = target.access.compresses
             bandwidth = target.access.bandwidth
         }
@@ -102,6 +102,12 @@ package struct SavedPool: Codable, Hashable, Sendable {
             if target.access.bandwidth == 0 { target.access.bandwidth = bandwidth }
             return target
         }
+    }
+
+    package struct Source: Codable, Hashable, Sendable {
+        /// The name of its repository.
+        package var name: String
+        package var address: String
     }
 
     package struct Rule: Codable, Hashable, Sendable {
@@ -147,6 +153,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var rules: [Rule]
     package var plans: [Plan]
     package var targets: [Target]?
+    /// The addresses of the repositories that the pool has connected, without their secrets.
+    package var sources: [Source]?
     package var settings: SavedSettings?
     /// The names of the disks that no machine has. This backup lacks their data.
     package var looseDisks: [String]?
@@ -205,6 +213,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
         }
         looseDisks = state.volumes.filter { $0.kind == .disk && state.machines(having: $0).isEmpty }.map(\.name.text).sorted()
         targets = state.backupTargets.map { Target($0.definition) }
+        let connected = state.repositories.compactMap { one in one.source.map { Source(name: one.name.text, address: $0.description) } }
+        sources = connected.isEmpty ? nil : connected
         settings = SavedSettings(whole.settings, whole.alerts.settings, state)
         rules = state.rulesInOrder.map(\.definition).map {
             Rule(

@@ -48,10 +48,17 @@ extension RepositoryDocument {
         source = known.description
         portals = known.kind == .san && !known.hosts.isEmpty ? known.hosts : nil
         lockedBy = repository.lock.flatMap { state.server($0.server)?.name.text }
+        connections = StorageConnectionDocument.all(to: known, at: repository.place.location, state)
+    }
+}
+
+extension StorageConnectionDocument {
+    /// The reports of the servers that are up, by name.
+    package static func all(to known: StorageSource, at location: String, _ state: PoolView) -> [StorageConnectionDocument] {
         let up = state.activeServers.filter { $0.isSessionOpen && $0.isReachable }.sorted { $0.name < $1.name }
-        connections = up.compactMap { server -> StorageConnectionDocument? in
+        return up.compactMap { server -> StorageConnectionDocument? in
             let reports = server.facts?.connections.reports ?? []
-            guard let report = reports.first(where: { $0.location == repository.place.location }) else { return nil }
+            guard let report = reports.first(where: { $0.location == location }) else { return nil }
             let finding = report.failure.map { FindingDocument($0.message(address: known.description)) }
             let hasPaths = report.expectedPaths > 0
             return StorageConnectionDocument(

@@ -58,6 +58,10 @@ package enum LostObject: Sendable {
         let disks = looseDisks(named: pool?.saved.looseDisks ?? [], foreign, asOf: time)
         guard let (saved, source) = pool else { return machines.filter { $0.pool != own }.map(object) + disks }
         var objects = saved.groups.map(LostObject.group) + saved.accounts.map(LostObject.account)
+        for lost in saved.sources ?? [] {
+            let reason = "If \(APIRefusal.shown(lost.address)) has survived, add it with `ovm storage create ADDRESS --take-over`."
+            objects.append(.absent(kind: "repository", name: lost.name, reason: reason))
+        }
         objects += (saved.networks ?? []).map(LostObject.network)
         objects += saved.isoFiles.map { LostObject.iso($0, source.holder(of: [$0.image], among: backups)) }
         objects += saved.templates.map { LostObject.template($0, source.holder(of: $0.disks.map(\.image), among: backups)) }
@@ -149,6 +153,7 @@ package enum LostObject: Sendable {
         case .target(let target): return state.backupTargets.contains { $0.definition.identity == target.identity } ? Present() : nil
         case .settings(let settings): return settings.command(in: state) == nil ? Present() : nil
         case .absent("disk", let name, _): return VolumeName(name).flatMap(state.volume(named:))?.kind == .disk ? Present() : nil
+        case .absent("repository", let name, _): return state.repositories.contains { $0.name.text == name } ? Present() : nil
         case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }

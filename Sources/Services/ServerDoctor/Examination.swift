@@ -36,6 +36,7 @@ package struct Examination: Sendable {
             results += (pool?.unseen ?? []).map {
                 .failed(.repositoryUnwritable, "No server sees the repository at \($0).", fix: "Mount or connect its storage.")
             }
+            if hypervisor != .witness { results += pool?.connections ?? [] }
             if pool == nil { results.append(.skipped(.storage, "The repositories are unknown, because no agent of the pool answers.")) }
         case .noPool:
             results = standardAddresses.compactMap { NetworkAddress($0) }.map(Self.freePort)
@@ -114,6 +115,7 @@ package struct Examination: Sendable {
         /// The locations of the repositories that no server sees.
         let unseen: [String]
         let failedChecks: [FailedCheckDocument]
+        let connections: [CheckResult]
     }
 
     private static func ask(_ file: PoolFile, about server: UInt64) async -> PoolAnswer? {
@@ -125,9 +127,24 @@ package struct Examination: Sendable {
                 }
             }
             let own = try await client.servers().elements.first { $0.id == server }
+            var connections: [CheckResult] = []
+            for repository in repositories {
+                guard let own, let source = repository.source else { continue }
+                connections.append(ConnectionCheck.result(of: own.name, to: source, among: repository.connections ?? []))
+            }
+            for target in await targets(client) {
+                guard let own, let mounts = target.connections else { continue }
+                connections.append(ConnectionCheck.result(of: own.name, to: target.address, among: mounts))
+            }
             return PoolAnswer(
-                repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [])
+                repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [],
+                connections: connections)
         }
+    }
+
+    /// Only administrators get the targets. The other checks do not need them.
+    private static func targets(_ client: PoolClient) async -> [BackupTargetDocument] {
+        do { return try await client.readAll(BackupAPI.listBackupTargets).elements } catch { return [] }
     }
 
     /// Returns nil if the question fails.

@@ -49,7 +49,13 @@ extension FolderEngine {
         let note = VolumeNote(volume.label, of: pool, job: attempt.job, digest: digest)
         try folder.write(SmallDocument.encode(note), to: DraftName(location.name, attempt, .note).text)
         try stop.check()
-        _ = try folder.link(name.text, as: location.name)
+        if !settings.isOnSMB(folder.descriptor) {
+            _ = try folder.link(name.text, as: location.name)
+        } else if try folder.status(of: location.name) == nil {
+            // Without a second name, only the note can prove after a crash whose file this is. So the note goes first.
+            try folder.move(DraftName(location.name, attempt, .note).text, to: VolumeNote.name(for: location.name))
+            if try !folder.move(name.text, toNew: location.name) { try folder.remove(VolumeNote.name(for: location.name)) }
+        }
         guard let findings = try finish(location, volume.label, attempt.job) else { throw missing(volume.file) }
         return findings
     }

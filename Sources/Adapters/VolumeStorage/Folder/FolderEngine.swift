@@ -104,7 +104,11 @@ struct FolderEngine: FileEngine {
         try root.write(SmallDocument.encode(RepositoryMarker(identity: place.identity.description, pool: pool.description)), to: draft)
         for name in Self.kinds + [Self.binName] { _ = try root.folder(name, make: true) }
         // Another server may mark the same storage now. The first one wins.
-        _ = try root.link(draft, as: RepositoryMarker.name)
+        if settings.isOnSMB(root.descriptor) {
+            _ = try root.move(draft, toNew: RepositoryMarker.name)
+        } else {
+            _ = try root.link(draft, as: RepositoryMarker.name)
+        }
         try root.remove(draft)
         try root.sync()
         guard let marker = try Self.marker(of: root) else { return place.identity }

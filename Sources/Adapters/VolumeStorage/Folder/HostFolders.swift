@@ -17,10 +17,14 @@ enum HostFolders {
         guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= 1_024 else {
             throw .other("\"\(path)\" cannot be a repository. Enter an absolute path without \"..\", such as /srv/ovm.")
         }
-        guard let target = realPath(path) else { return }
-        let own = system + [realPath(dataFolder) ?? dataFolder]
-        guard own.contains(where: { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }) else { return }
+        guard let target = realPath(path), isOfSystem(target, besides: dataFolder) else { return }
         throw .other("\(path) contains files of the server's operating system. Use another folder, for example /srv/ovm or a mount point.")
+    }
+
+    /// Whether a path without links is in a folder of the system, or above one.
+    static func isOfSystem(_ target: String, besides dataFolder: String) -> Bool {
+        let own = system + [realPath(dataFolder) ?? dataFolder]
+        return own.contains { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }
     }
 
     /// Refuses a folder whose storage is not mounted now. It is an empty folder of the server's own disk then.

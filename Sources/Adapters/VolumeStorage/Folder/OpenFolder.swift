@@ -1,4 +1,5 @@
 import AgentPorts
+import CLinuxFiles
 import Glibc
 
 /// An open folder of a repository. Its functions take single names and follow no links, so they reach no file outside of the repository.
@@ -20,6 +21,21 @@ final class OpenFolder: Sendable {
             throw .system("open the folder \(path)", code)
         }
         return OpenFolder(OpenFile(descriptor: descriptor, path: path == "/" ? "" : path))
+    }
+
+    /// Opens a folder of this server, and makes it and the folders above it if they are missing.
+    static func making(_ path: String, mode: mode_t) throws(StorageStop) -> OpenFolder {
+        var reached = ""
+        for name in path.split(separator: "/") {
+            reached += reached.isEmpty && !path.hasPrefix("/") ? "\(name)" : "/\(name)"
+            if mkdir(reached, mode) == 0 {
+                chmod(reached, mode)
+            } else if errno != EEXIST {
+                throw .system("create the folder \(reached)", errno)
+            }
+        }
+        guard let folder = try OpenFolder.open(path) else { throw .system("open the folder \(path)", ENOTDIR) }
+        return folder
     }
 
     /// Opens a folder in this one, and makes it before if `make` is set.
@@ -97,6 +113,16 @@ final class OpenFolder: Sendable {
             throw .system("rename \(path)/\(name) to \(other)", code)
         }
         return true
+    }
+
+    /// Renames a file, unless the new name exists. NFS cannot do that.
+    ///
+    /// - Returns: false if it exists.
+    func move(_ name: String, toNew other: String) throws(StorageStop) -> Bool {
+        guard ovm_rename_to_new(descriptor, name, descriptor, other) != 0 else { return true }
+        let code = errno
+        guard code == EEXIST else { throw .system("rename \(path)/\(name) to \(other)", code) }
+        return false
     }
 
     /// Moves a file and replaces another one with the new name.

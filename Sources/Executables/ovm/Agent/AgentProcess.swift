@@ -137,6 +137,7 @@ struct AgentProcess {
         storageSettings.dataFolder = directory.path
         storageSettings.captureFolder = "\(directory.path)/captures"
         if configuration.hypervisor == .simulated {
+            storageSettings.simulatesCephDevices = true
             storageSettings.savedStatePath = try SimulatedHostFolder(directory.path).savedStateFiles()
         }
         let restic = ResticStore(BackupStoreSettings(folder: "\(directory.path)/backup"))
@@ -144,7 +145,7 @@ struct AgentProcess {
         let volumes = VolumeStorage(
             pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings, backups: restic,
             locks: locks)
-        let connections = configuration.hypervisor == .witness ? nil : ConnectionKeeper(stored, storage: volumes)
+        let connections = configuration.hypervisor == .witness ? nil : ConnectionKeeper(stored.preview, storage: volumes)
         let checks = AgentChecks(
             ServerChecks(.real, hypervisor: configuration.hypervisor, directory: directory), log: Logger(label: "ovm.doctor"))
         let power: any PowerPort =

@@ -33,13 +33,17 @@ package struct BackupTargetDocument: PageElement {
     package var fault: BackupFaultDocument?
     package var tasks: [UInt64]
     package var warnings: [BackupFaultDocument]?
+    package var connections: [StorageConnectionDocument]?
 
     package static let listKey = "targets"
     package static let schema = SchemaNotes(
         "BackupTarget", "A place that stores backups, without its key and its credentials.",
         [
             Field("name", .backupName, "The name."),
-            Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
+            Field(
+                "address",
+                "`/FOLDER`, `nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."
+            ),
             Field("identity", .digest, "The identity of restic's repository."),
             Field("compress", "Whether new backups are compressed."),
             Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. Absent without one."),
@@ -51,6 +55,7 @@ package struct BackupTargetDocument: PageElement {
             Field("fault", "A take-over, lost or damaged backups, or the failure of a check, the retention or the pool's own backup."),
             Field("tasks", "The tasks that work on the target, or wait for it."),
             Field("warnings", "The risks of a folder inside a repository, or on a server's own disk. Absent if there are none."),
+            Field("connections", "For NFS and SMB: the mount of each server that is up."),
         ])
 
     package init(name: String, address: String, identity: String, compress: Bool, hostKeys: [String], plans: [String], tasks: [UInt64]) {
@@ -77,6 +82,8 @@ package struct AddBackupTargetRequest: APIObject {
     package var caCertificate: String?
     package var privateKey: String?
     package var hostKeys: [String]?
+    package var user: String?
+    package var password: String?
     package var compress: Bool?
     package var bandwidthMbps: Int?
 
@@ -84,7 +91,10 @@ package struct AddBackupTargetRequest: APIObject {
         "AddBackupTarget", "A backup target for the pool.",
         [
             Field("name", .backupName, "The name."),
-            Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
+            Field(
+                "address",
+                "`/FOLDER`, `nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."
+            ),
             Field("key", "The key that encrypts the backups: 8 to 1,024 printable ASCII characters. For a new target, make a random one."),
             Field("create", "Whether a target without backups is prepared. Default: false, which adds only an existing one."),
             Field("readOnly", "Whether the pool only lists and restores. Otherwise it must own the target."),
@@ -95,6 +105,8 @@ package struct AddBackupTargetRequest: APIObject {
             Field("caCertificate", "For S3: certificates in PEM that replace the authorities of the system."),
             Field("privateKey", "For SFTP: a private key of OpenSSH without a passphrase."),
             Field("hostKeys", "For SFTP: the accepted keys of the server, like `ssh-ed25519 AAAA…`. Default: those that it shows first."),
+            Field("user", "For SMB: the user."),
+            Field("password", "For SMB: the password of that user."),
             Field("compress", "Whether new backups are compressed. That takes most of the CPU time of a backup. Default: true."),
             Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. 0 means no limit."),
         ])
@@ -117,13 +129,18 @@ package struct ChangeBackupTargetRequest: APIObject {
     package var caCertificate: String?
     package var privateKey: String?
     package var hostKeys: [String]?
+    package var user: String?
+    package var password: String?
     package var compress: Bool?
     package var bandwidthMbps: Int?
 
     package static let schema = SchemaNotes(
         "ChangeBackupTarget", "Another way to the same backups. An absent value stays, and an empty one is removed.",
         [
-            Field("address", "`/FOLDER`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."),
+            Field(
+                "address",
+                "`/FOLDER`, `nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."
+            ),
             Field("key", "Another key that opens the backups."),
             Field("readOnly", "Whether the pool only lists and restores. Otherwise it must own the target."),
             Field("takeOver", "Whether the pool becomes the owner in place of another pool, whose backups there then stop."),
@@ -133,6 +150,8 @@ package struct ChangeBackupTargetRequest: APIObject {
             Field("caCertificate", "For S3: certificates in PEM that replace the authorities of the system."),
             Field("privateKey", "For SFTP: a private key of OpenSSH without a passphrase."),
             Field("hostKeys", "For SFTP: the accepted keys of the server, like `ssh-ed25519 AAAA…`. Default: those that it shows first."),
+            Field("user", "For SMB: the user."),
+            Field("password", "For SMB: the password of that user."),
             Field("compress", "Whether new backups are compressed. That takes most of the CPU time of a backup. Default: true."),
             Field("bandwidthMbps", .whole(BackupLimits.bandwidths), "The limit for backups and checks, in Mbit/s. 0 means no limit."),
         ])

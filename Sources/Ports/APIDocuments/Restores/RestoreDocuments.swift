@@ -196,7 +196,9 @@ package struct RestoredObjectDocument: APIObject {
         "RestoredObject", "An object of a lost pool.",
         [
             Field(
-                "kind", .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan", "disk", "target", "settings"]),
+                "kind",
+                .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan", "disk", "target", "settings", "repository"]
+                ),
                 "The kind of the object."),
             Field("name", "Its name."),
             Field(

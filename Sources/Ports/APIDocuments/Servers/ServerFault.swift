@@ -33,6 +33,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case dataDiskNearlyFull = "data-disk-nearly-full"
     case repositoryUnwritable = "repository-unwritable"
     case repositorySilent = "repository-silent"
+    case connectionFaulty = "storage-connection-faulty"
     case consoleLogsOff = "console-logs-off"
     case shutdownUnitInactive = "shutdown-unit-inactive"
     case leaseHolderInactive = "lease-holder-inactive"
@@ -47,7 +48,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
         case .backupToolsFail: .backupTools
-        case .dataDirectoryUnusable, .dataDiskNearlyFull, .repositoryUnwritable, .repositorySilent: .storage
+        case .dataDirectoryUnusable, .dataDiskNearlyFull, .repositoryUnwritable, .repositorySilent, .connectionFaulty: .storage
         case .consoleLogsOff: .consoleLogs
         case .shutdownUnitInactive: .shutdown
         case .leaseHolderInactive: .leaseHolder
@@ -74,6 +75,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .dataDiskNearlyFull: "The disk with / or with the data directory is nearly full. A full disk can stop the agent."
         case .repositoryUnwritable: "The server cannot write to a repository."
         case .repositorySilent: "A repository does not answer the server."
+        case .connectionFaulty: "A connection of the server to shared storage fails, or lacks a path."
         case .consoleLogsOff: "The consoles of guests are not logged. xenconsoled needs the option --log=guest, and its folder."
         case .shutdownUnitInactive: "A reboot of the server would cut the power of its guests, because ovm-guests.service is not active."
         case .leaseHolderInactive: "The server cannot run protected machines, because ovm-lease-holder.service is not active."
@@ -122,7 +124,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .dataDiskNearlyFull: "Free some space on the server. `du -xh -d 2 /var` shows what takes it."
         case .repositoryUnwritable:
             "Check that the storage answers, has free space and is mounted for writing. An NFS export needs no_root_squash."
-        case .repositorySilent: "Check the storage, and the network between the server and the storage."
+        case .repositorySilent, .connectionFaulty: "Check the storage, and the network between the server and the storage."
         case .consoleLogsOff:
             "Reboot the server. Without the package ovm, first set XENCONSOLED_ARGS=\"--log=guest\" in /etc/default/xen."
         case .shutdownUnitInactive: "Run `systemctl enable --now ovm-guests`."

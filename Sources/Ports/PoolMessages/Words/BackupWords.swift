@@ -18,8 +18,8 @@ enum BackupWords {
         backup.
         """,
         .backupAddressInvalid: """
-        The address of the target is not valid. => Write it like /mnt/backup, sftp://USER@HOST/FOLDER or s3:https://HOST/BUCKET. Names of \
-        folders have only letters, digits and ._-+=@.
+        The address of the target is not valid. => Write it like /mnt/backup, nfs://HOST/EXPORT, smb://HOST/SHARE, \
+        sftp://USER@HOST/FOLDER or s3:https://HOST/BUCKET. Names of folders have only letters, digits and ._-+=@.
         """,
         .backupAlertAgeInvalid: "The age for the alert does not fit the schedule. => Choose {least} to {limit} hours.",
         .backupCaptureFailed: "The server cannot take a snapshot of the disks. {cause}",
@@ -28,8 +28,8 @@ enum BackupWords {
         backup is wrong, delete that backup[: `ovm backup delete {backup}`].
         """,
         .backupCredentialsInvalid: """
-        The credentials do not fit the address. S3 needs an access key and its secret, SFTP needs a private key, and a folder needs \
-        nothing. => Give only those[; `ovm backup target create --help` lists them].
+        The credentials do not fit the address. S3 needs an access key and its secret, SFTP needs a private key, SMB takes a user \
+        and a password, and a folder or NFS needs nothing. => Give only those[; `ovm backup target create --help` lists them].
         """,
         .backupDiskHasWriter: """
         {user?Virtual machine {user}|Another virtual machine} has opened the disk {path} for writing, so a backup cannot show one moment. \

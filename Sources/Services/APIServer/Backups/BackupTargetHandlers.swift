@@ -41,26 +41,30 @@ struct BackupTargetHandlers: Handlers {
         change.hostKeys = wanted.hostKeys
         change.compress = wanted.compress
         change.bandwidthMbps = wanted.bandwidthMbps
-        let access = try BackupAccess(address: wanted.address, key: wanted.key).changed(by: change)
+        change.user = wanted.user
+        change.password = wanted.password
+        let access = try BackupAccess(address: wanted.address, key: wanted.key).changed(by: change, name)
         // A refused request must not leave a new repository behind. A repeated one finds its own target, and gets its first answer.
         if targets.contains(where: { $0.name == name }) {
             let known = await api.backups?.access(to: name)
-            guard known?.key == access.key, known?.address == access.address else {
+            guard known?.key == access.key, known?.givenAddress == access.givenAddress else {
                 throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetExists(name: name)))
             }
-        } else if let twin = targets.first(where: { $0.access.address == access.address }) {
+        } else if let twin = targets.first(where: { $0.access.givenAddress == access.givenAddress }) {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetHasOtherName(name: twin.name)))
         } else if targets.count >= BackupLimits.targets {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetLimitReached(limit: BackupLimits.targets)))
         }
         try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
-        var target = try await open(name, access, mayCreate: wanted.create == true && wanted.readOnly != true)
+        let mounted = try await mount(access, isReadOnly: wanted.readOnly == true, request)
+        var target = try await open(name, mounted, mayCreate: wanted.create == true && wanted.readOnly != true)
         target.isReadOnly = wanted.readOnly == true
         if let twin = targets.first(where: { $0.name != name && $0.definition.identity == target.identity }) {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetHasOtherName(name: twin.name)))
         }
         let differences = try await claim(target, after: nil, takesOver: wanted.takeOver == true, mayBeNew: wanted.create == true, request)
-        let written = try await writes.write(.backup(.putTarget(target, isNew: true)), for: request, body: Self.body(name, access.address))
+        let written = try await writes.write(
+            .backup(.putTarget(target, isNew: true)), for: request, body: Self.body(name, access.givenAddress))
         await record(differences, about: name)
         return try await answer(after: written, name, isNew: true, request)
     }
@@ -72,21 +76,32 @@ struct BackupTargetHandlers: Handlers {
         try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
         // The end of each job changes the version too. A retry that opened the target again could be too late each time.
         var opened: BackupTargetDefinition?
+        var tried: BackupAccess?
         var differences = TargetReport()
         let written = try await writes.change(for: request, body: Self.body(name, wanted.address ?? "")) { () async throws(APIRefusal) in
             guard let former = try await targets(for: request).first(where: { $0.name == name }),
-                let access = try await api.backups?.access(to: name)?.changed(by: wanted)
+                let present = await api.backups?.access(to: name)
             else { throw Self.absence(of: name) }
+            let access = try present.changed(by: wanted, name)
             let isReadOnly = wanted.readOnly ?? (former.definition.isReadOnly && wanted.takeOver != true)
-            if let opened, opened.access == access, opened.isReadOnly == isReadOnly {
+            if let opened, tried == access, opened.isReadOnly == isReadOnly {
                 return (.backup(.putTarget(opened, isNew: false)), former.changedAt)
             }
-            var target = try await open(name, access, mayCreate: false)
+            var mounted = access
+            if access.source != nil, access.source != present.source {
+                // The present mount stays until the new source has proved to have the same backups.
+                mounted.address = "\(BackupAccess.mountFolder)/.\(name)"
+                mounted = try await mount(mounted, isReadOnly: isReadOnly, request)
+            }
+            var target = try await open(name, mounted, mayCreate: false)
             target.isReadOnly = isReadOnly
             guard target.identity == former.definition.identity else {
                 throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetIsOther(name: name)))
             }
             differences = try await claim(target, after: former, takesOver: wanted.takeOver == true, request)
+            target.access.address = access.address
+            if access.source != nil { target.folder = BackupFolder(path: access.address, isShared: true) }
+            tried = access
             opened = target
             return (.backup(.putTarget(target, isNew: false)), former.changedAt)
         }
@@ -115,6 +130,19 @@ struct BackupTargetHandlers: Handlers {
             }
             return state.backupTargets
         }.document
+    }
+
+    /// Tries the source of a target on all servers, and mounts it on this one. Returns the access with the chosen version of NFS.
+    private func mount(_ access: BackupAccess, isReadOnly: Bool, _ request: APIRequest) async throws(APIRefusal) -> BackupAccess {
+        guard var source = access.source else { return access }
+        // The trial writes a file, and a filer may offer rescued backups only for reading.
+        if !isReadOnly { source = try await StorageSearch(api: api).require(source, at: access.address, for: request).source }
+        do throws(ConnectionFailure) { try await api.volumes.connect(StorageConnection(location: access.address, source: source)) } catch {
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message(address: source.description)))
+        }
+        var mounted = access
+        mounted.source = source
+        return mounted
     }
 
     private func open(_ name: BackupName, _ given: BackupAccess, mayCreate: Bool) async throws(APIRefusal) -> BackupTargetDefinition {
@@ -205,11 +233,28 @@ struct BackupTargetHandlers: Handlers {
 }
 
 extension BackupAccess {
-    fileprivate func changed(by change: ChangeBackupTargetRequest) throws(APIRefusal) -> BackupAccess {
+    fileprivate static let mountFolder = "/srv/ovm-backups"
+
+    /// The address as an operator writes it.
+    fileprivate var givenAddress: String { source?.description ?? address }
+
+    fileprivate func changed(by change: ChangeBackupTargetRequest, _ name: BackupName) throws(APIRefusal) -> BackupAccess {
         // A rescued copy of a bucket is a folder, and the former credentials would not fit it.
-        let isSameKind = (change.address ?? address).prefix { $0.isLetter } == address.prefix { $0.isLetter }
+        let isSameKind = (change.address ?? givenAddress).prefix { $0.isLetter } == givenAddress.prefix { $0.isLetter }
         var next = isSameKind ? self : BackupAccess(address: address, key: key)
-        next.address = change.address ?? address
+        next.address = change.address ?? givenAddress
+        if next.address.hasPrefix("nfs://") || next.address.hasPrefix("smb://") {
+            let user = change.user ?? next.source?.user ?? ""
+            let secret = change.password ?? next.source?.secret ?? ""
+            guard var filer = StorageSource(address: next.address, user: user, secret: secret), !filer.path.isEmpty else {
+                throw APIRefusal(PoolRefusal(.invalidValue, .backupAddressInvalid))
+            }
+            if let source, source.description == filer.description { filer.version = source.version }
+            next.source = filer
+            next.address = "\(Self.mountFolder)/\(name)"
+        } else if change.user?.isEmpty == false || change.password?.isEmpty == false {
+            throw APIRefusal(PoolRefusal(.invalidValue, .backupCredentialsInvalid))
+        }
         next.key = change.key ?? key
         next.compresses = change.compress ?? compresses
         next.bandwidth = change.bandwidthMbps ?? bandwidth
@@ -229,13 +274,14 @@ extension BackupTargetDocument {
     fileprivate init(_ target: BackupTarget, _ state: PoolView) {
         let (definition, name) = (target.definition, target.name)
         self.init(
-            name: name.text, address: target.access.address, identity: definition.identity, compress: target.access.compresses,
+            name: name.text, address: target.access.givenAddress, identity: definition.identity, compress: target.access.compresses,
             hostKeys: target.access.hostKeys, plans: state.backupPlans.filter { $0.definition.targets.contains(name) }.map(\.name.text),
             tasks: state.backupTasks(at: name).map(\.number))
         readOnly = target.writeObstacle != nil
         bandwidthMbps = target.access.bandwidth > 0 ? target.access.bandwidth : nil
         let risks = definition.warnings(beside: state.repositories)
         warnings = risks.isEmpty ? nil : risks.map { BackupFaultDocument($0, true) }
+        connections = target.access.source.map { StorageConnectionDocument.all(to: $0, at: target.access.address, state) }
         objectLockDays = definition.lockDays > 0 ? definition.lockDays : nil
         checkedAt = target.checks > 0 || !target.checkFailure.isEmpty ? APITime(target.checkedAt) : nil
         fault = state.fault(of: target).map { BackupFaultDocument($0, true) }

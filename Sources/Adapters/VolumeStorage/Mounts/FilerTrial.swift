@@ -1,0 +1,53 @@
+import CLinuxFiles
+import Glibc
+import PoolModel
+
+/// Tries on mounted storage what the pool will need. It leaves no file.
+struct FilerTrial {
+    let source: StorageSource
+    let pool: PoolID
+
+    func examine(_ point: String) throws(ConnectionFailure) -> StorageOffer {
+        // All servers try the storage at the same time.
+        let name = ".trial-\(UInt64.random(in: .min ... .max))"
+        defer { for ending in ["", ".link", ".clone"] { unlink("\(point)/\(name)\(ending)") } }
+        let descriptor = open("\(point)/\(name)", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else {
+            let code = errno
+            let fault: ConnectionFault = [EACCES, EPERM, EROFS].contains(code) ? .denied : .other
+            throw ConnectionFailure(fault: fault, detail: "root cannot create a file: \(SystemText.error(code))")
+        }
+        var status = stat()
+        fstat(descriptor, &status)
+        close(descriptor)
+        guard !source.kind.takesDisks || status.st_uid == geteuid() else {
+            throw ConnectionFailure(fault: .denied, detail: "a new file of root belongs to user \(status.st_uid)")
+        }
+        do throws(StorageStop) { return try examine(name, in: point) } catch {
+            let failure = error.asConnectionFailure(.unsuitable)
+            throw ConnectionFailure(fault: failure.fault, detail: failure.detail.replacing(point, with: source.description))
+        }
+    }
+
+    private func examine(_ name: String, in point: String) throws(StorageStop) -> StorageOffer {
+        guard let root = try OpenFolder.open(point), let file = try root.open(name, O_RDWR) else { throw .system("open \(point)", ENOENT) }
+        var offer = StorageOffer(address: source.description, content: .free, caveats: [.noDisks])
+        offer.capacity = Mebibytes(Int(clamping: try Space(of: root).capacity >> 20))
+        if let marker = try FolderEngine.marker(of: root)?.file {
+            offer.content = marker.belongs(to: pool) ? .thisPool : .otherPool
+            if offer.content == .otherPool { offer.detail = UniqueIdentifier(marker.pool ?? "")?.description ?? "" }
+        }
+        try file.write([UInt8](repeating: 1, count: 4_096))
+        try file.sync()
+        guard source.kind.takesDisks else { return offer }
+        _ = try root.link(name, as: name + ".link")
+        // NFS does not tell which blocks two clones share.
+        let canClone = try CloningTrials.clone(file, to: try root.make(name + ".clone"))
+        offer.caveats = canClone ? [.fullReads] : [.fullCopies, .fullReads]
+        guard ovm_bypass_cache(file.descriptor) == 0 else { throw .system("use direct I/O in \(point)", errno) }
+        let block = UnsafeMutableRawBufferPointer.allocate(byteCount: 4_096, alignment: 4_096)
+        defer { block.deallocate() }
+        guard try file.read(into: block, at: 0) == block.count else { throw .system("use direct I/O in \(point)", EIO) }
+        return offer
+    }
+}
