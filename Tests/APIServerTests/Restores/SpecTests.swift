@@ -352,7 +352,10 @@ struct SpecTests {
         expectWhole(try #require(plan.restoreTest), try #require(samePlan.restoreTest), blank: BackupTestSettings())
         expectWhole(target, sameTarget, blank: try Self.vault(), except: "name folder identity lockDays isReadOnly")
         // The mirror of this type hides its secrets, so only its size shows a new property.
-        #expect(MemoryLayout<BackupAccess>.size == 7 * MemoryLayout<String>.size + 3 * 8, "Add the new setting to SavedPool.Target.")
+        let known = 7 * MemoryLayout<String>.size + 3 * 8 + MemoryLayout<StorageSource?>.stride
+        #expect(MemoryLayout<BackupAccess>.size == known, "Add the new setting to SavedPool.Target.")
+        target.access.source = StorageSource(kind: .smb, hosts: ["files"], path: "/backup", user: "ovm", secret: "hidden")
+        #expect(SavedPool.Target(target).address == "smb://files/backup")
     }
 
     @Test("the pool's settings come back whole and only once, and the dangerous ones need a confirmation")
