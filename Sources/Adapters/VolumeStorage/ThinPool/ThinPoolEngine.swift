@@ -6,7 +6,6 @@ import PoolModel
 ///
 /// The tags of a volume are its note. The thin pool has tags with its identity and its owner.
 struct ThinPoolEngine: StorageEngine {
-    private static let binPrefix = ".bin-"
     /// A thin pool that is nearly full is as bad for its machines as a full one: LVM then stops all writes.
     static let fullest = 95.0
 
@@ -28,14 +27,8 @@ struct ThinPoolEngine: StorageEngine {
     /// No other server writes to a thin pool.
     func probe() throws(StorageStop) {}
 
-    /// Names go to LVM as arguments, so they must not look like options.
-    private static func isName(_ name: String) -> Bool {
-        !name.isEmpty && name.utf8.count <= 100 && name.utf8.first != UInt8(ascii: "-") && name.utf8.first != UInt8(ascii: ".")
-            && name.unicodeScalars.allSatisfy { $0.isASCII && ($0.properties.isAlphabetic || "0123456789+_.-".unicodeScalars.contains($0)) }
-    }
-
     private func thinPool() throws(StorageStop) -> (pool: LogicalVolumes.Volume, content: [LogicalVolumes.Volume])? {
-        guard Self.isName(lvm.group), Self.isName(lvm.pool) else {
+        guard LogicalVolumeName.isName(lvm.group), LogicalVolumeName.isName(lvm.pool) else {
             throw .other("\"\(place.location)\" is not the name of a thin pool. Enter the volume group and the thin pool, as in vg0/thin.")
         }
         guard let pool = try lvm.thinPool() else { return nil }
@@ -99,7 +92,7 @@ struct ThinPoolEngine: StorageEngine {
         guard let (pool, content) = try thinPool(), let identity = identity(of: pool), !isKnown || identity == place.identity else {
             throw .nothingToTakeOver(place.location)
         }
-        let deleted = content.filter { $0.name.hasPrefix(Self.binPrefix) && $0.note != nil && $0["pool"] == pool["pool"] }
+        let deleted = content.filter { $0.name.hasPrefix(LogicalVolumeName.binPrefix) && $0.note != nil && $0["pool"] == pool["pool"] }
         for volume in deleted + [pool] { try lvm.tag(volume, ["pool": owner.description]) }
         return identity
     }
@@ -121,22 +114,9 @@ struct ThinPoolEngine: StorageEngine {
 
     private func draftName(_ file: String, _ attempt: StorageAttempt) -> String { DraftName(file, attempt).text }
 
-    /// LVM uses these names itself. It would refuse them only at the end, when the draft gets its name.
-    private static let reservedBeginnings = ["snapshot", "pvmove"]
-    private static let reservedParts = [
-        "_cdata", "_cmeta", "_corig", "_cpool", "_cvol", "_imeta", "_iorig", "_mimage", "_mlog", "_pmspare", "_rimage", "_rmeta", "_tdata",
-        "_tmeta", "_vdata", "_vorigin", "_wcorig",
-    ]
-
-    private static func isReserved(_ name: String) -> Bool {
-        reservedBeginnings.contains { name.hasPrefix($0) } || reservedParts.contains { name.contains($0) }
-    }
-
     /// Returns the volumes of the pool, after checks of the repository and of the name.
     private func volumes(for file: String) throws(StorageStop) -> [LogicalVolumes.Volume] {
-        guard Self.isName(file), !Self.isReserved(file) else {
-            throw .other("LVM does not allow the disk name \"\(file)\". Choose another name.")
-        }
+        try LogicalVolumeName.require(file)
         return try requirePool().content
     }
 
@@ -151,15 +131,7 @@ struct ThinPoolEngine: StorageEngine {
 
     private func finished(_ wanted: VolumePlace, _ job: TaskID, _ volumes: [LogicalVolumes.Volume]) throws(StorageStop) -> StorageFindings?
     {
-        guard let volume = volumes.first(where: { $0.name == wanted.file }) else { return nil }
-        guard let note = volume.note, note.names(wanted.label, of: owner), note.job == job.number else {
-            throw .other(
-                """
-                The logical volume \(wanted.path) already exists. Choose another name for the new disk, or check the repository \
-                (`ovm storage check`).
-                """)
-        }
-        return StorageFindings(size: Mebibytes(roundingUp: volume.bytes))
+        try volumes.first { $0.name == wanted.file }?.findings(as: wanted, of: owner, job: job)
     }
 
     func remove(_ name: String) throws(StorageStop) {
@@ -199,8 +171,7 @@ struct ThinPoolEngine: StorageEngine {
 
     /// Writes the note.
     private func mark(_ volume: LogicalVolumes.Volume, _ label: VolumeLabel, _ job: TaskID) throws(StorageStop) {
-        let note = VolumeNote(label, of: owner, job: job)
-        try lvm.tag(volume, ["pool": note.pool, "volume": note.volume, "task": "\(note.job)", "name": note.name, "kind": note.kind])
+        try lvm.tag(volume, VolumeNote(label, of: owner, job: job).tags)
     }
 
     func draftPath(_ file: String, as attempt: StorageAttempt, bytes: Int64) throws(StorageStop) -> String {
@@ -275,13 +246,7 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     func survey() throws(StorageStop) -> RepositorySurvey {
-        let files = try requirePool().content.filter { $0.name.first != "." }.sorted { $0.name < $1.name }.map { volume in
-            var file = StoredFile(
-                file: volume.name, bytes: volume.bytes, allocatedBytes: volume.allocatedBytes, changed: PoolTime(ofFile: volume.made))
-            file.label = volume.note?.label
-            return file
-        }
-        return RepositorySurvey(files: files)
+        RepositorySurvey(files: try requirePool().content.compactMap(\.storedFile).sorted { $0.file < $1.file })
     }
 
     /// A thin pool has only disks.
@@ -323,47 +288,31 @@ struct ThinPoolEngine: StorageEngine {
         guard let found = volumes.first(where: { $0.name == volume.file }) else { return true }
         guard found.note?.names(volume.label, of: owner) == true else { return false }
         // A repeated snapshot deletes its clones a second time.
-        if bin(in: volumes).contains(where: { $0.entry == volume.binEntry }) { try remove(Self.binPrefix + volume.binEntry) }
+        if bin(in: volumes).contains(where: { $0.entry == volume.binEntry }) { try remove(LogicalVolumeName.binPrefix + volume.binEntry) }
         try lvm.tag(found, ["deleted": "\(time(nil))", "name": volume.label.name.text])
-        try lvm.run(["lvrename", lvm.group, found.name, Self.binPrefix + volume.binEntry], to: "delete \(lvm.group)/\(found.name)")
+        try lvm.run(
+            ["lvrename", lvm.group, found.name, LogicalVolumeName.binPrefix + volume.binEntry], to: "delete \(lvm.group)/\(found.name)")
         return true
     }
 
     func bin() throws(StorageStop) -> [BinEntry] { bin(in: try requirePool().content) }
 
     private func bin(in volumes: [LogicalVolumes.Volume]) -> [BinEntry] {
-        volumes.compactMap { volume in
-            guard volume.name.hasPrefix(Self.binPrefix), volume["pool"] == owner.description, let label = volume.note?.label,
-                let deleted = volume["deleted"].flatMap({ Int64($0) })
-            else { return nil }
-            return BinEntry(
-                entry: String(volume.name.dropFirst(Self.binPrefix.count)), label: label, bytes: volume.bytes,
-                allocatedBytes: volume.allocatedBytes, deleted: PoolTime(ofFile: deleted))
-        }
+        volumes.filter { $0["pool"] == owner.description }.compactMap(\.binEntry)
     }
 
     func makeDraft(_ file: String, as attempt: StorageAttempt, restoring entry: String) throws(StorageStop) {
         guard try bin().contains(where: { $0.entry == entry }) else { throw .notInBin }
-        _ = try makeDraft(file, as: attempt, bytes: 0, sharing: Self.binPrefix + entry)
+        _ = try makeDraft(file, as: attempt, bytes: 0, sharing: LogicalVolumeName.binPrefix + entry)
     }
 
     func purge(_ entry: String) throws(StorageStop) {
-        if try bin().contains(where: { $0.entry == entry }) { try remove(Self.binPrefix + entry) }
+        if try bin().contains(where: { $0.entry == entry }) { try remove(LogicalVolumeName.binPrefix + entry) }
     }
 
     func expire() throws(StorageStop) {
         let now = PoolTime(ofFile: Int64(time(nil)))
-        for entry in try bin() where entry.deleted + settings.binTime <= now { try remove(Self.binPrefix + entry.entry) }
+        for entry in try bin() where entry.deleted + settings.binTime <= now { try remove(LogicalVolumeName.binPrefix + entry.entry) }
         try expireBases(at: now)
-    }
-}
-
-extension LogicalVolumes.Volume {
-    /// Nil if no pool has made or adopted the volume.
-    fileprivate var note: VolumeNote? {
-        guard let pool = self["pool"], let volume = self["volume"], let job = self["task"].flatMap({ UInt64($0) }), let name = self["name"],
-            let kind = self["kind"]
-        else { return nil }
-        return VolumeNote(pool: pool, volume: volume, job: job, name: name, kind: kind)
     }
 }
