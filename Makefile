@@ -84,7 +84,7 @@ chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
 
 bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
-	@Tests/System/run_all.py --show bench-pool bench-api bench-data
+	@Tests/System/run_all.py --show bench-pool bench-api bench-data bench-shared
 
 clean: ## Delete everything that was built
 	rm -rf --one-file-system .build .build-check .build-thread .build-address .build-fuzz

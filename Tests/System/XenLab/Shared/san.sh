@@ -1,0 +1,88 @@
+# tgt with CHAP and two portals. LUN 1 has old data but no signature, and LUN 2 has a foreign file system.
+lun=san:360000000000000000e0000000001000
+address=${lun}1
+options=(--iscsi "$filer,$second_portal" --chap-user ovm --password-file "$work/secret")
+own_parts="path lock"
+
+storage_create() {
+  truncate -s 1G "$store/lun1"
+  head -c 256M /dev/zero | tr '\0' x | dd of="$store/lun1" bs=1M seek=4 conv=notrunc status=none
+  mke2fs -q -t ext4 "$store/lun2" 256M
+  storage_start
+}
+# An initiator that is refused gives up. So the portals answer only when the target is complete.
+storage_start() {
+  local admin="tgtadm --lld iscsi" number
+  block "$filer, $second_portal"
+  daemon storage tgtd -f --iscsi "portal=$filer:3260,portal=$second_portal:3260"
+  until_true 60 "$admin --mode target --op new --tid 1 --targetname iqn.2004-10.test.lab:array"
+  for number in 1 2; do $admin --mode logicalunit --op new --tid 1 --lun $number --backing-store "$store/lun$number"; done
+  $admin --mode account --op new --user ovm --password "$(cat "$work/secret")"
+  $admin --mode account --op bind --tid 1 --user ovm
+  $admin --mode target --op bind --tid 1 --initiator-address ALL
+  unblock
+}
+storage_digest() { stat -c %y "$store"/lun?; }
+storage_read() {
+  local loop segments first extent start bytes
+  loop=$(losetup --find --show --read-only "$store/lun1")
+  segments=$(pvs --segments --readonly --foreign --driverloaded n --devices "$loop" --noheadings --units b --nosuffix \
+    --select "lv_name=${1##*/}" --sort seg_start -o pe_start,vg_extent_size,pvseg_start,seg_size 2>"$work/pvs") || true
+  losetup --detach "$loop"
+  [ -n "$segments" ] || { echo "The LUN has no volume ${1##*/}. $(cat "$work/pvs")" >&2; return 1; }
+  while read -r first extent start bytes; do
+    dd if="$store/lun1" bs=1M iflag=skip_bytes,count_bytes skip=$((first + extent * start)) count="$bytes" status=none
+  done <<<"$segments"
+}
+storage_scan() { pool storage scan "iscsi://$filer,$second_portal" "${options[@]:2}" | grep -F "$address"; }
+storage_refusals() {
+  is_refused $address --iscsi $nobody
+  is_refused $address "${options[@]:0:5}" "$work/wrong"
+  is_refused ${lun}7 "${options[@]}"
+  is_refused ${lun}2 "${options[@]}"
+  grep ext4 "$work/refusal"
+}
+
+has_paths() { [ "$(pool storage show vms -o json | value '[each.get("paths") for each in d["connections"]]')" = "[$1, $1]" ]; }
+part_path() {
+  # Only one of the paths may be in use, so each is lost in its turn.
+  for portal in $filer $second_portal; do
+    needs "the path to $portal is lost" '
+      until_true $PATIENCE "has_paths 2"
+      before=$(boot_of_guest)
+      block $portal
+      until_true $PATIENCE "has_paths 1 && alerts | grep path"
+      writes
+      unblock
+      until_true $PATIENCE "has_paths 2 && ! alerts | grep path"
+      is_unharmed "$before"'
+  done
+}
+
+lock_owner() { pool storage show vms -o json | value 'd.get("lockedBy", "")' | tr -dc 0-9; }
+part_lock() {
+  # This lvm never ends after it has made a volume, so its server keeps the lock.
+  install /dev/stdin "$SHARE/lvm" <<'SCRIPT'
+#!/bin/bash
+[[ "$0 $*" = *lvcreate* ]] || exec -a "$0" /disk/lvm "$@"
+(exec -a "$0" /disk/lvm "$@")
+hostname >/host/stalled
+exec sleep 3600
+SCRIPT
+  needs "power cut of the lock's owner" '
+    rm -f "$SHARE/stalled"
+    for id in $servers; do in_dom0 -$id "cp -n /usr/sbin/lvm /disk/; mount --bind /host/lvm /usr/sbin/lvm"; done
+    writes
+    pool disk create cut$round --size 4M --repository vms --no-wait
+    until_true $PATIENCE "[ -s $SHARE/stalled ]"
+    victim=$(tr -dc 0-9 <"$SHARE/stalled")
+    [ "$(lock_owner)" = $victim ]
+    ./boot.sh power-cut $victim
+    in_dom0 -$(other $victim) "umount --lazy /usr/sbin/lvm"
+    until_true $PATIENCE "[ \"\$(lock_owner)\" != $victim ]"
+    pool disk create after$round --size 4M --repository vms
+    is_empty after$round 4
+    leaves $victim
+    settles'
+  needs "  the server returns" 'all_return; until_true $PATIENCE "pool storage check vms"; settles'
+}
