@@ -54,6 +54,7 @@ final class Moments: Sendable {
         }
         var isFrozen = false
         if let machine, let agents, !paths.isEmpty { isFrozen = try agents.freezing(machine, stop, hold) } else { try hold() }
+        for image in images { try image.still().finish() }
         return (images, isFrozen)
     }
 

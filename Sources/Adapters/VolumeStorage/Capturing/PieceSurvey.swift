@@ -85,8 +85,13 @@ struct BaseRecord: Codable, Hashable, Sendable {
 
     static func read(for base: String, in folder: OpenFolder) throws(StorageStop) -> BaseRecord? {
         guard let status = try folder.status(of: name(for: base)), status.isFile, status.bytes <= limit,
-            let text = try folder.read(name(for: base), limit: Int(status.bytes)), let record = SmallDocument.decode(Self.self, text),
-            record.bytes > 0, record.stamps.count == PieceSet.count(in: record.bytes),
+            let text = try folder.read(name(for: base), limit: Int(status.bytes))
+        else { return nil }
+        return decode(text)
+    }
+
+    static func decode(_ text: [UInt8]) -> BaseRecord? {
+        guard let record = SmallDocument.decode(Self.self, text), record.bytes > 0, record.stamps.count == PieceSet.count(in: record.bytes),
             record.stamps.allSatisfy({ $0 == 0 || stampRange.contains($0) })
         else { return nil }
         return record

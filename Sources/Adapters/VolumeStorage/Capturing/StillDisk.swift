@@ -5,7 +5,7 @@ import PoolModel
 
 /// One way to keep a disk as it is at one moment. The initializer does all slow work, and `take` only the part that the guest waits for.
 protocol StillDisk: Sendable {
-    /// The raw image, after `take`.
+    /// The raw image, after `finish`.
     var path: String { get }
     /// See `CapturedImage`.
     var dependsOnPlacement: Bool { get }
@@ -13,6 +13,9 @@ protocol StillDisk: Sendable {
     var layout: OpenFile? { get }
 
     func take() throws(StorageStop)
+
+    /// Does the rest of `take`, while the guest runs again.
+    func finish() throws(StorageStop)
 
     /// Finds the pieces with data, and with `comparing` those that have not changed since the base.
     func survey(bytes: Int64, comparing: Bool, _ stop: StopSign) throws(StorageStop) -> PieceSurvey
@@ -50,6 +53,7 @@ extension StillDisk {
         PieceSurvey(data: try PieceSet(dataOf: layout, bytes: bytes, stop), tracking: .unsupported)
     }
 
+    func finish() throws(StorageStop) {}
     func guardSpace() throws(StorageStop) {}
     func keep(_ stamps: [Int64], bytes: Int64) throws(StorageStop) {}
     func discardBase() throws(StorageStop) {}

@@ -1,0 +1,148 @@
+import AgentPorts
+import Glibc
+import PoolModel
+import SystemBasics
+import Synchronization
+
+/// What this server remembers about one pool of Ceph, so that periodic work rarely starts one of Ceph's programs.
+final class CephConnection: Sendable {
+    private struct Memory {
+        var source: StorageSource?
+        var client: CephClient?
+        var space: CephSpace?
+        var nextCheck = MonotonicInstant.zero
+        var failure: ConnectionFailure?
+        var binned: (size: Mebibytes, time: MonotonicInstant)?
+        var slots: String?
+        /// The beginning of a read of the mark that has not ended.
+        var waitingSince: MonotonicInstant?
+    }
+
+    let attachments: CephAttachments
+    /// The snapshot of each draft between `beginClone` and `finishClone`.
+    let clones = Mutex<[DraftName: String]>([:])
+    private let location: String
+    private let settings: VolumeStorageSettings
+    private let memory = Mutex(Memory())
+
+    init(location: String, _ settings: VolumeStorageSettings) {
+        self.location = location
+        self.settings = settings
+        attachments = CephAttachments(location: location, settings)
+    }
+
+    static func fileName(of location: String) -> String { "ceph-" + location.split(separator: "/").joined(separator: "-") }
+
+    private var fileName: String { Self.fileName(of: location) + ".conf" }
+
+    func remember(_ source: StorageSource) {
+        memory.withLock { memory in
+            guard memory.source != source else { return }
+            memory.source = source
+            memory.client = nil
+            memory.nextCheck = .zero
+        }
+    }
+
+    func client() throws(StorageStop) -> CephClient {
+        do throws(ConnectionFailure) { return try logIn() } catch { throw unconnected }
+    }
+
+    private var unconnected: StorageStop {
+        .other("\(SystemText.thisServer) has no connection to Ceph (\(location)). Run `ovm doctor` on that server.")
+    }
+
+    private func logIn() throws(ConnectionFailure) -> CephClient {
+        let known = memory.withLock { $0 }
+        if let client = known.client { return client }
+        guard let source = known.source else { throw ConnectionFailure(fault: .notFound) }
+        if !settings.simulatesCephDevices { try KernelCephDevices.requireModule(settings) }
+        let client = try CephClient(source, name: fileName, settings)
+        memory.withLock { $0.client = $0.source == source ? client : nil }
+        return client
+    }
+
+    /// Asks the monitors once a minute, and more often after a failure.
+    func check() throws(ConnectionFailure) {
+        let known = memory.withLock { $0 }
+        if let since = known.waitingSince, WorkWatch.now() - since >= settings.silenceTime { throw ConnectionFailure(fault: .unreachable) }
+        if WorkWatch.now() >= known.nextCheck {
+            _ = try measure()
+        } else if let failure = known.failure {
+            throw failure
+        }
+    }
+
+    private func measure() throws(ConnectionFailure) -> CephSpace {
+        let former = memory.withLock { $0.space }
+        do throws(ConnectionFailure) {
+            let space = try CephSpace.measure(logIn(), after: former)
+            memory.withLock { memory in
+                memory.space = space
+                memory.failure = nil
+                memory.nextCheck = WorkWatch.now() + .seconds(60)
+            }
+            return space
+        } catch {
+            memory.withLock { memory in
+                // The names of the monitors may have new addresses.
+                memory.client = nil
+                memory.failure = error
+                memory.nextCheck = WorkWatch.now() + .seconds(5)
+            }
+            throw error
+        }
+    }
+
+    func space() throws(StorageStop) -> CephSpace {
+        if let space = memory.withLock({ $0.space }) { return space }
+        do throws(ConnectionFailure) { return try measure() } catch { throw unconnected }
+    }
+
+    /// The size of the bin. A failure keeps the former figure, because guests need only the kernel.
+    func binned() -> Mebibytes {
+        let now = WorkWatch.now()
+        let known = memory.withLock { $0.binned }
+        if let known, now - known.time < .seconds(300) { return known.size }
+        var size = known?.size ?? Mebibytes.zero
+        let listing = Result { () throws(StorageStop) in try CephBin(client: client()).entries().size }
+        if case .success(let found) = listing { size = found }
+        let figure = (size: size, time: now)
+        memory.withLock { $0.binned = figure }
+        return size
+    }
+
+    func noteChangedBin() { memory.withLock { $0.binned = nil } }
+
+    /// Attaches the volume of the slots, and returns its path and its mark. Nil if the pool has no such image.
+    func slots() throws(StorageStop) -> (path: String, mark: [UInt8])? {
+        if let path = memory.withLock({ $0.slots }), let mark = try readMark(at: path) { return (path, mark) }
+        let client = try self.client()
+        guard let image = try client.images.find(SlotVolume.name) else { return nil }
+        let path = attachments.path(of: try attachments.attach(SlotVolume.name, image, client))
+        memory.withLock { $0.slots = path }
+        guard let mark = try readMark(at: path) else { throw .system("read \(path)", EIO) }
+        return (path, mark)
+    }
+
+    /// Another process reads. No signal ends a read of a device whose cluster is away, so the agent could not restart.
+    private func readMark(at path: String) throws(StorageStop) -> [UInt8]? {
+        let now = WorkWatch.now()
+        memory.withLock { $0.waitingSince = $0.waitingSince ?? now }
+        defer { memory.withLock { $0.waitingSince = nil } }
+        var mark: [UInt8] = []
+        let arguments = ["if=\(path)", "iflag=direct", "bs=4096", "count=1", "skip=\(SlotVolume.markOffset / 4_096)"]
+        let end = try ChildProgram(path: "/bin/dd", arguments: arguments).run(within: CephClient.longTime, StopSign()) {
+            (part) throws(StorageStop) in mark += part
+        }
+        return end.status == 0 ? mark : nil
+    }
+
+    /// Removes all devices, the slots last, and the key. The records of writers stay: they cause only a needless entry in the blocklist.
+    func end() throws(StorageStop) {
+        let names = try attachments.list().map(\.name).filter { $0 != SlotVolume.name }
+        for name in names + [SlotVolume.name] { try attachments.detach(name, isRequired: true) }
+        memory.withLock { $0 = Memory() }
+        unlink("\(settings.runFolder)/\(fileName)")
+    }
+}

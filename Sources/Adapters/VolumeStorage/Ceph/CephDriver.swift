@@ -1,0 +1,100 @@
+import AgentPorts
+import Glibc
+import PoolModel
+import Synchronization
+
+/// The pools of existing Ceph clusters. A key with `profile rbd` is enough for everything.
+final class CephDriver: StorageDriver {
+    private struct Cluster: Decodable {
+        struct Pool: Decodable {
+            let pool_name: String
+            /// 1 is a replicated pool.
+            let type: Int
+            let min_size: Int
+        }
+
+        let fsid: String
+        let pools: [Pool]
+    }
+
+    private static let trialTime = Duration.seconds(25)
+
+    private let pool: PoolID
+    private let settings: VolumeStorageSettings
+    private let connections = Mutex<[String: CephConnection]>([:])
+
+    init(pool: PoolID, settings: VolumeStorageSettings) {
+        self.pool = pool
+        self.settings = settings
+    }
+
+    private func known(_ location: String) -> CephConnection {
+        connections.withLock { connections in
+            let connection = connections[location] ?? CephConnection(location: location, settings)
+            connections[location] = connection
+            return connection
+        }
+    }
+
+    func engine(for place: RepositoryPlace) -> any StorageEngine {
+        CephEngine(place: place, owner: pool, settings: settings, connection: known(place.location))
+    }
+
+    func remember(_ connection: StorageConnection) { known(connection.location).remember(connection.source) }
+
+    func connect(_ connection: StorageConnection) throws(ConnectionFailure) -> ConnectionReport {
+        remember(connection)
+        try known(connection.location).check()
+        return ConnectionReport(location: connection.location)
+    }
+
+    func disconnect(_ connection: StorageConnection) throws(ConnectionFailure) {
+        do throws(StorageStop) { try known(connection.location).end() } catch {
+            throw ConnectionFailure(fault: .other, detail: error.failure.message)
+        }
+    }
+
+    func trial(of source: StorageSource, at folder: String?) throws(ConnectionFailure) -> StorageOffer {
+        if !settings.simulatesCephDevices { try KernelCephDevices.requireModule(settings) }
+        let client = try temporaryClient(source)
+        defer { unlink(client.file) }
+        let marker = client.object(CephMarker.name).run("get", ["-"], within: Self.trialTime)
+        try marker.requireConnection(allowing: ENOENT)
+        // The deletion of a missing object needs the right to write, and changes nothing.
+        try client.object("ovm.absent").run("rm", within: Self.trialTime).requireConnection(allowing: ENOENT)
+        let cluster = try describe(client)
+        guard let found = cluster.pools.first(where: { $0.pool_name == source.path }) else { throw ConnectionFailure(fault: .notFound) }
+        guard found.type == 1 else { throw ConnectionFailure(fault: .unsuitable, detail: "the pool uses erasure coding") }
+        var offer = StorageOffer(address: source.description, location: "\(cluster.fsid)/\(source.path)", content: .free)
+        if let owner = CephMarker.first(in: marker.output)?.owner {
+            offer.content = owner == pool.description ? .thisPool : .otherPool
+            if offer.content == .otherPool { offer.detail = owner }
+        }
+        if found.min_size < 2 { offer.caveats.append(.oneCopy) }
+        if try CephSpace.askTotals(client) == nil { offer.caveats.append(.unknownSpace) }
+        return offer
+    }
+
+    func scan(_ source: StorageSource) throws(ConnectionFailure) -> [StorageOffer] {
+        let client = try temporaryClient(source)
+        defer { unlink(client.file) }
+        let usable = try describe(client).pools.filter { $0.type == 1 && CephLogin.isWord($0.pool_name) }
+        return usable.map { StorageOffer(address: StorageSource(kind: .ceph, hosts: source.hosts, path: $0.pool_name).description) }
+    }
+
+    private func temporaryClient(_ source: StorageSource) throws(ConnectionFailure) -> CephClient {
+        try CephClient(source, name: "ceph-trial-\(UInt64.random(in: .min ... .max)).conf", settings)
+    }
+
+    private func describe(_ client: CephClient) throws(ConnectionFailure) -> Cluster {
+        let answer = client.run(.ceph, ["osd", "dump", "--format", "json"], within: .seconds(60))
+        try answer.requireConnection()
+        // Ceph 18 can print scores that are no numbers of JSON.
+        var text = String(decoding: answer.output, as: UTF8.self)
+        for score in ["inf", "nan", "-nan"] { text = text.replacing("\":\(score)", with: "\":0") }
+        guard let cluster = SmallDocument.decode(Cluster.self, Array(text.utf8)), CephLogin.isWord(cluster.fsid) else {
+            throw ConnectionFailure(fault: .other, detail: "the output of `ceph osd dump` cannot be read")
+        }
+        return cluster
+    }
+}

@@ -1,0 +1,46 @@
+/// The addresses that may write to one image. Ceph's exclusive lock is no fence: two writers just take turns.
+struct CephWriters {
+    /// Ten years. Ceph's default ends after an hour.
+    private static let barredSeconds = "315360000"
+
+    private let record: CephObject
+
+    init(of image: String, _ client: CephClient) { record = client.record(of: image) }
+
+    /// Must end before the first write.
+    func add(_ device: CephDevice) throws(StorageStop) {
+        guard Self.isAddress(device.address) else { throw CephAnswer.unreadable }
+        try record.set(device.address, to: [])
+    }
+
+    /// Must begin after the detachment.
+    func remove(_ device: CephDevice) throws(StorageStop) {
+        if Self.isAddress(device.address) { try record.remove(device.address) }
+    }
+
+    /// Puts the other writers on Ceph's blocklist, and returns whether there were any.
+    func bar(except own: CephDevice?) throws(StorageStop) -> Bool {
+        let others = try record.table().keys.filter { $0 != own?.address && Self.isAddress($0) }
+        for address in others {
+            let answer = record.client.run(.ceph, ["osd", "blocklist", "add", address, Self.barredSeconds])
+            try answer.require(to: "blocklist the disk's former writer \(address)")
+            try record.remove(address)
+        }
+        return !others.isEmpty
+    }
+
+    /// `IP:0/NONCE`. Without a nonce, Ceph would bar all disks of a server.
+    static func isAddress(_ text: String) -> Bool {
+        let parts = text.split(separator: "/")
+        guard parts.count == 2, let nonce = UInt32(parts[1]) else { return false }
+        return nonce != 0 && CephLogin.isWord(text, with: ".:[]/")
+    }
+}
+
+extension CephClient {
+    /// The keys are the writers of the image with this id. The content is the `BaseRecord`.
+    func record(of image: String) -> CephObject { object("ovm.image.\(image)") }
+
+    /// The `VolumeNote` for each id of an image.
+    var notes: CephObject { object("ovm.notes") }
+}

@@ -1,0 +1,84 @@
+import Foundation
+import Glibc
+import PoolModel
+import Synchronization
+import SystemBasics
+
+@testable import VolumeStorage
+
+/// The real cluster that all tests of this process share. It ends with the process, which has the other end of its standard input.
+struct TinyCeph: Sendable {
+    static let shared = Task { try await StorageThreads().run { (_) throws(StorageStop) in try TinyCeph.start() } }
+
+    let folder: String
+    let monitor: String
+
+    private static func start() throws(StorageStop) -> TinyCeph {
+        let script = URL(filePath: #filePath).deletingLastPathComponent().path + "/../System/Ceph/tiny-ceph.sh"
+        let folder = "/tmp/ovm-ceph-\(UInt64.random(in: .min ... .max))"
+        let monitor = "127.0.0.1:\(10_000 + getpid() % 5_000)"
+        _ = try OpenFolder.local(folder)
+        guard mkfifo(folder + "/input", 0o600) == 0, open(folder + "/input", O_RDWR | O_CLOEXEC) >= 0 else {
+            throw .system("create a pipe", errno)
+        }
+        let command = #"CEPH_WATCH_INPUT=1 "$0" "$1" "$2" < "$2/input" &> "$2/output" & "#
+        let wait = #"until [ -e "$2/ready" ]; do kill -0 $! || { echo "$0 has failed" >&2; exit 1; }; sleep 0.2; done"#
+        try run("/bin/bash", ["-c", command + wait, script, monitor, folder])
+        return TinyCeph(folder: folder, monitor: monitor)
+    }
+
+    private static func run(_ program: String, _ arguments: [String]) throws(StorageStop) {
+        let end = try ChildProgram(path: program, arguments: arguments).run(within: .seconds(300), StopSign()) { (_) throws(StorageStop) in
+        }
+        guard end.status == 0 else { throw .other(end.errors) }
+    }
+
+    func administer(_ program: String, _ arguments: [String]) throws(StorageStop) {
+        try Self.run("/usr/bin/\(program)", ["--conf", "\(folder)/ceph.conf"] + arguments)
+    }
+
+    func line(_ file: String) -> String { (read("\(folder)/\(file)") ?? "").trimmingCharacters(in: .newlines) }
+}
+
+/// A new pool in the tiny cluster.
+final class CephFixture: EngineFixture, Sendable {
+    let place: RepositoryPlace
+    let source: StorageSource
+    private let cluster: TinyCeph
+    private let folder: TemporaryFolder
+    private let drivers = Mutex<[any StorageDriver]>([])
+
+    init() async throws {
+        let cluster = try await TinyCeph.shared.value
+        let pool = "pool\(UInt32.random(in: .min ... .max))"
+        try await StorageThreads().run { (_) throws(StorageStop) in try cluster.administer("ceph", ["osd", "pool", "create", pool, "1"]) }
+        folder = try TemporaryFolder()
+        self.cluster = cluster
+        source = StorageSource(kind: .ceph, hosts: [cluster.monitor], path: pool, user: "ovm", secret: cluster.line("ovm.key"))
+        place = RepositoryPlace(kind: .ceph, location: "\(cluster.line("fsid"))/\(pool)", identity: Scene.identity)
+    }
+
+    deinit {
+        let connection = StorageConnection(location: place.location, source: source)
+        for driver in drivers.withLock({ $0 }) { try? driver.disconnect(connection) }
+    }
+
+    func storage(pool: UInt64) -> VolumeStorage { storage(pool: pool, on: ServerID(1)) }
+
+    /// The agents of one server share their devices.
+    func storage(pool: UInt64, on server: ServerID) -> VolumeStorage {
+        var settings = VolumeStorageSettings()
+        settings.server = server
+        settings.simulatesCephDevices = true
+        settings.runFolder = "\(folder.path)/run\(server.number)"
+        settings.devices = "\(folder.path)/dev\(server.number)"
+        let storage = VolumeStorage(pool: UniqueIdentifier(high: 3, low: pool), images: PretendedImages(), settings: settings)
+        storage.ceph.remember(StorageConnection(location: place.location, source: source))
+        drivers.withLock { $0.append(storage.ceph) }
+        return storage
+    }
+
+    func putForeign(_ file: String, bytes: Int) throws {
+        try cluster.administer("rbd", ["create", "--size", "\(bytes)B", "\(source.path)/\(file)"])
+    }
+}

@@ -1,0 +1,136 @@
+import AgentPorts
+import Foundation
+import PoolModel
+import Testing
+
+@testable import VolumeStorage
+
+@Suite("Repositories in Ceph", .serialized)
+struct CephTests {
+    private let piece = PieceSet.pieceBytes
+
+    /// Two servers, and a disk of three pieces.
+    private struct World {
+        let fixture: CephFixture
+        let first: VolumeStorage
+        let second: VolumeStorage
+        let web: VolumePlace
+
+        init() async throws {
+            let fixture = try await CephFixture()
+            self.fixture = fixture
+            first = fixture.storage(pool: 4)
+            second = fixture.storage(pool: 4, on: ServerID(2))
+            web = VolumePlace(repository: fixture.place, file: "web", label: label(1))
+            _ = await first.perform(.prepare(fixture.place), as: attempt(1), progress: { _ in })
+            _ = await first.perform(.create(web, size: Mebibytes(12)), as: attempt(2), progress: { _ in })
+        }
+
+        /// Returns the path of the device.
+        func activate(on storage: VolumeStorage, for use: VolumeUse) async throws -> String {
+            try await storage.activate(web, for: use)
+            return try storage.engine(for: fixture.place).open("web").path
+        }
+    }
+
+    private func send(_ byte: UInt8, at offset: Int64 = 0, to path: String) throws {
+        let file = try OpenFile.device(at: path, writable: true)
+        try file.write([UInt8](repeating: byte, count: 4_096), at: offset)
+        try file.sync()
+    }
+
+    @Test("a migration bars nobody, a start bars the former writer, and that server can start the machine again")
+    func barsFormerWriter() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let old = try await world.activate(on: world.first, for: .start)
+        _ = try await world.activate(on: world.second, for: .migrationTarget)
+        try send(1, to: old)
+
+        let new = try await world.activate(on: world.second, for: .start)
+        try send(2, to: new)
+
+        #expect(throws: StorageStop.self) { try send(3, to: old) }
+        let again = try await world.activate(on: world.first, for: .migrationTarget)
+        let found = try OpenFile.device(at: again, writable: false).read(limit: 1)
+        #expect(found == [2])
+    }
+
+    @Test("a backup on another server reads only the changes, and no server deletes the capture of another one")
+    func readsChanges() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let path = try await world.activate(on: world.first, for: .start)
+        let request = CaptureRequest(disks: [.volume(world.web)], isRunning: true, tracksChanges: true)
+        var backup = PieceBackup()
+        for offset in [0, 2 * piece] { try send(1, at: offset, to: path) }
+        let full = try await world.first.capture(request)
+        let firstPieces = try backup.update(from: full.images[0])
+        await full.end(.keepAsBase)
+        try send(2, at: 2 * piece, to: path)
+        let expected = Data(try OpenFile.device(at: path, writable: false).read(limit: 12 << 20))
+
+        let daily = try await world.second.capture(request)
+        try send(3, at: 2 * piece, to: path)
+        try world.first.moments.tidy(world.first.engine(for: world.fixture.place))
+        let laterPieces = try backup.update(from: daily.images[0])
+        await daily.end(.release)
+
+        let isEqual = backup.equals(expected)
+        #expect(firstPieces == [0, 2])
+        #expect(laterPieces == [2])
+        #expect(isEqual)
+    }
+
+    @Test("a trial names the location and the caveats, a wrong key and a wrong pool")
+    func tries() async throws {
+        let fixture = try await CephFixture()
+        defer { withExtendedLifetime(fixture) {} }
+        let driver = fixture.storage(pool: 4).ceph
+        func fault(_ change: (inout StorageSource) -> Void) -> ConnectionFault? {
+            var source = fixture.source
+            change(&source)
+            do throws(ConnectionFailure) { _ = try driver.trial(of: source, at: nil) } catch { return error.fault }
+            return nil
+        }
+
+        let offer = try driver.trial(of: fixture.source, at: nil)
+        let faults = [
+            fault { $0.secret = "AQAAAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAA==" }, fault { $0.secret = "a,ro" }, fault { $0.path = "no" },
+        ]
+
+        #expect(offer.location == fixture.place.location)
+        #expect(offer.content == .free)
+        #expect(offer.caveats == [.oneCopy, .unknownSpace])
+        #expect(faults == [.denied, .denied, .notFound])
+    }
+
+    @Test("a table is read with its empty values and its repeated lines")
+    func readsTable() throws {
+        let dump = """
+            e
+            value (0 bytes) :
+
+            k
+            value (66 bytes) :
+            00000000  61 61 61 61 61 61 61 61  61 61 61 61 61 61 61 61  |aaaaaaaaaaaaaaaa|
+            *
+            00000040  62 63                                             |bc|
+            00000042
+            """
+
+        let table = try CephObject.table(in: Array(dump.utf8)).mapValues { String(decoding: $0, as: UTF8.self) }
+
+        let long = String(repeating: "a", count: 64) + "bc"
+        #expect(table == ["e": "", "k": long])
+    }
+
+    @Test("no address that means a whole server is blocklisted")
+    func keepsServers() {
+        let addresses = ["10.0.0.1:0/7", "[fd00::1]:0/7", "10.0.0.1:0/0", "10.0.0.1", "-h/7"]
+
+        let accepted = addresses.filter { CephWriters.isAddress($0) }
+
+        #expect(accepted == ["10.0.0.1:0/7", "[fd00::1]:0/7"])
+    }
+}
