@@ -66,6 +66,39 @@ import Testing
         #expect(PoolView(scene.state, seenBy: .everything).repository(id)?.source == source.withoutSecret)
     }
 
+    @Test("an ISO file moves to a LUN and back with its approval, and not between folders", arguments: [true, false], [true, false])
+    func movesISO(isLUN: Bool, isApproved: Bool) throws {
+        var scene = try PoolScene.protected()
+        let id = try scene.connect(isLUN ? "san:36a" : "nfs://a/b", at: isLUN ? "36a" : "/srv/b")
+        let identity = try #require(scene.state.repositories[id]).place.identity
+        var facts = PoolScene.sharedFacts()
+        facts.repositories.append(RepositorySighting(identity: identity, capacity: Mebibytes(900), free: Mebibytes(900), canClone: false))
+        scene.apply(.serverFacts(server: two, session: scene.session(of: two), facts), by: .server(two))
+        let origin = VolumeOrigin.upload(bytes: 9, nil)
+        let upload = scene.apply(.createVolume(try StorageScene.volume("cd", origin, kind: .iso)))
+        scene.report(try scene.task(upload), .done(StorageFindings(size: Mebibytes(1))))
+        let reference = try StorageScene.reference("cd")
+        scene.apply(.volume(reference, .approve(isApproved)))
+        let home = try #require(scene.state.volume(reference)).repository
+        guard isLUN else {
+            expectRefused(scene.apply(.volume(reference, .move(to: .numbered(id)))), .volumeStateForbids)
+            return
+        }
+        expectRefused(scene.apply(.createVolume(try StorageScene.volume("direct", origin, kind: .iso, in: "far"))), .invalidValue)
+
+        for target in [id, home] {
+            scene.apply(.volume(reference, .move(to: .numbered(target))))
+            while let job = scene.state.storageJobs.values.first(where: { $0.server != nil }) {
+                scene.report(job.id, .done(StorageFindings()))
+            }
+
+            let moved = try #require(scene.state.volume(reference))
+            #expect(moved.repository == target && moved.kind == .iso && moved.state == .ready)
+            #expect(moved.isApproved == isApproved && moved.size == Mebibytes(4))
+            #expect(scene.state.volumes.count == 1)
+        }
+    }
+
     @Test("a LUN is not overcommitted, and a lost path opens an alert")
     func thick() throws {
         var scene = try PoolScene.protected()

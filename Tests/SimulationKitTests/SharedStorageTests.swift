@@ -33,6 +33,53 @@ import Testing
         scene.pool.expect(within: 20_000) { _ in scene.events.contains { $0.kind == .started(machine) } }
     }
 
+    @Test("random pools keep their guarantees on each kind of storage", arguments: [UInt64(0), 1, 2, 5, 7])
+    func randomPools(seed: UInt64) {
+        var settings = SimulationSettings(seed: seed, servers: 3, seconds: 8)
+        settings.protection = .mixed
+        settings.workload.variesStorage = true
+        settings.workload.movesDisks = seed == 5
+        settings.workload.storageMillionths = 400_000
+        let pool = PoolSimulation(settings)
+
+        #expect(pool.run().violations == [])
+        #expect(pool.state.storageConnections.first?.source.kind == settings.storageProtocol)
+    }
+
+    @Test(
+        "the lock passes on, whichever step its server has reached",
+        arguments: [LockContest.Phase.asking, .waiting, .writing, .releasing], [false, true])
+    func interruptedLock(phase: LockContest.Phase, isCutOff: Bool) throws {
+        let scene = try ProtectedScene(.fast)
+        let pool = scene.pool
+        _ = try add(.san, to: pool)
+        let victim = try scene.server(isMaster: false)
+        pool.locks.play()
+        pool.expect(within: 90_000) { $0.locks.contenders[victim.id]?.phase == phase }
+        if phase == .writing { pool.locks.programs[victim.id] = pool.now + 15_000_000_000 }
+        let writes = pool.locks.writes
+
+        if isCutOff {
+            scene.leases.cut(.all, of: [victim.id], milliseconds: nil)
+        } else {
+            pool.crash(victim)
+            pool.restart(victim.id)
+        }
+
+        pool.expect(within: 60_000) { $0.locks.writes > writes && $0.locks.programs.keys.contains { $0 != victim.id } }
+    }
+
+    @Test("the check finds a writer without the lock")
+    func findsSecondWriter() throws {
+        let pool = try ProtectedScene(.fast).pool
+        _ = try add(.san, to: pool)
+        pool.locks.programs[ServerID(2)] = Int64.max
+
+        pool.locks.play()
+
+        #expect(pool.currentReport.violations.count == 1)
+    }
+
     @Test("an owner without machines loses its lock only after its agent was ended", arguments: [false, true], [false, true])
     func lock(isMaster: Bool, losesPower: Bool) throws {
         let scene = try ProtectedScene(.fast)

@@ -66,9 +66,10 @@ final class CephFixture: EngineFixture, Sendable {
     func storage(pool: UInt64) -> VolumeStorage { storage(pool: pool, on: ServerID(1)) }
 
     /// The agents of one server share their devices.
-    func storage(pool: UInt64, on server: ServerID) -> VolumeStorage {
+    func storage(pool: UInt64, on server: ServerID, programs: String = "/usr/bin") -> VolumeStorage {
         var settings = VolumeStorageSettings()
         settings.server = server
+        settings.cephPrograms = programs
         settings.simulatesCephDevices = true
         settings.runFolder = "\(folder.path)/run\(server.number)"
         settings.devices = "\(folder.path)/dev\(server.number)"
@@ -76,6 +77,22 @@ final class CephFixture: EngineFixture, Sendable {
         storage.ceph.remember(StorageConnection(location: place.location, source: source))
         drivers.withLock { $0.append(storage.ceph) }
         return storage
+    }
+
+    /// A folder with Ceph's programs, which are killed before a command with this word.
+    func programs(dyingAt word: String) throws -> String {
+        let path = "\(folder.path)/\(word)"
+        _ = try OpenFolder.local(path)
+        for name in ["rbd", "rados", "ceph"] {
+            let script = """
+                #!/bin/sh
+                case " $* " in *" \(word) "*) touch \(path)/killed; kill -9 $$;; esac
+                exec /usr/bin/\(name) "$@"
+                """
+            write(script, to: "\(path)/\(name)")
+            chmod("\(path)/\(name)", 0o755)
+        }
+        return path
     }
 
     func putForeign(_ file: String, bytes: Int) throws {

@@ -56,6 +56,25 @@ struct CephTests {
         #expect(found == [2])
     }
 
+    @Test("the next agent bars the former writer, at whichever change a start was killed")
+    func barsAfterKill() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        for step in ["blocklist", "rmomapkey", "setomapval"] {
+            let old = try await world.activate(on: world.first, for: .start)
+            try send(1, to: old)
+            let programs = try world.fixture.programs(dyingAt: step)
+            let dying = world.fixture.storage(pool: 4, on: ServerID(2), programs: programs)
+            await #expect(throws: (any Error).self) { try await dying.activate(world.web, for: .start) }
+            #expect(exists("\(programs)/killed"))
+
+            let new = try await world.activate(on: world.second, for: .start)
+            try send(2, to: new)
+
+            #expect(throws: StorageStop.self, "\(step)") { try send(3, to: old) }
+        }
+    }
+
     @Test("a backup on another server reads only the changes, and no server deletes the capture of another one")
     func readsChanges() async throws {
         let world = try await World()

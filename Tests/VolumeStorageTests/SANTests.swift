@@ -68,6 +68,25 @@ struct SANTests {
         #expect(try second.ownGroup().drafts.count == 0)
     }
 
+    @Test("an agent that dies amid an activation leaves no device of a deleted volume", arguments: [false, true])
+    func survivesActivation(isMapped: Bool) throws {
+        try prepare(with: "web")
+        try first.activate("web", for: .start)
+        let link = "\(first.settings.devices)/ovm/\(san.place.location)/web"
+        let device = URL(filePath: try FileManager.default.destinationOfSymbolicLink(atPath: link)).lastPathComponent
+        // A link without its device is the state amid an activation, and amid a deactivation.
+        if !isMapped { try #require(san.mapper.remove(device)) }
+        _ = try second.delete(volume("web"), as: attempt(3))
+
+        let next = san.engine()
+        _ = try next.look()
+
+        #expect(throws: StorageStop.self) { try next.activate("web", for: .start) }
+        #expect(san.mapper.mapped[device] == nil)
+        for file in try next.activeFiles() { try next.deactivate(file) }
+        #expect(!exists(link))
+    }
+
     @Test("a failed restore leaves the disk in the bin")
     func keepsBinAfterFailure() throws {
         try prepare(with: "web")

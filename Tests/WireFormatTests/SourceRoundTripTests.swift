@@ -1,9 +1,21 @@
 import PoolModel
+import PoolStateMachine
 import Testing
 
 @testable import WireFormat
 
 @Suite("Sources and locks on the wire") struct SourceRoundTripTests {
+    static func lockedState() throws -> PoolState {
+        let place = RepositoryPlace(kind: .san, location: "c", identity: WireSamples.uuid)
+        var repository = Repository(id: RepositoryID(4), name: try #require(RepositoryName("main")), place: place)
+        repository.source = WireSamples.source(.san)
+        repository.lock = RepositoryLock(server: ServerID(1), takenAt: LogIndex(9))
+        repository.lock?.isGuarded = true
+        var parts = try WireRoundTripTests.busyState().parts
+        parts.storage.repositories = [repository]
+        return try PoolState(restoring: parts)
+    }
+
     @Test("requests and repositories keep each field", arguments: StorageProtocol.allCases)
     func repository(kind: StorageProtocol) throws {
         let source = StorageSource(kind: kind, hosts: ["a", "b"], path: "c", user: "d", secret: "e", version: "3")

@@ -10,7 +10,7 @@ struct StorageRoundTripTests {
     @Test("every command about storage, and none needs more bytes than its size")
     func roundTripsCommands() throws {
         let snapshots = try WireSamples.snapshotRequests().map { PoolCommand.machine(.numbered(VirtualMachineID(7)), .snapshot($0)) }
-        for command in try WireSamples.storageCommands() + snapshots {
+        for command in try WireSamples.storageCommands() + WireSamples.sourceCommands() + snapshots {
             let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1 << 47))
             let raft = RaftEntry(
                 index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: WirePoolCoding().size(of: entry))
@@ -76,6 +76,20 @@ struct StorageRoundTripTests {
         #expect(state.digest != plain && changed.digest != state.digest)
     }
 
+    @Test("the digest notices another source and another lock")
+    func digestsSources() throws {
+        var random = SplitMix64(seed: 7)
+        var parts = try WireRoundTripTests.busyState().parts
+        parts.storage = try Self.storage(&random)
+        let first = try PoolState(restoring: parts).digest
+        parts.storage.repositories[1].source?.user = "other"
+        let second = try PoolState(restoring: parts).digest
+        parts.storage.repositories[1].lock?.isGuarded.toggle()
+        let third = try PoolState(restoring: parts).digest
+
+        #expect(first != second && second != third)
+    }
+
     @Test("a snapshot with a volume of an unknown repository, or with two volumes of one name, is refused")
     func refusesContradictions() throws {
         var random = SplitMix64(seed: 7)
@@ -96,7 +110,7 @@ struct StorageRoundTripTests {
         var parts = PoolStorageParts()
         func number(_ limit: UInt64, _ random: inout SplitMix64) -> UInt64 { random.next() % limit }
         for index in 1...3 as ClosedRange<UInt64> {
-            let kind = RepositoryKind.allCases[Int(number(2, &random))]
+            let kind = RepositoryKind.allCases[Int(number(4, &random))]
             let place = RepositoryPlace(kind: kind, location: "/r\(index)", identity: UniqueIdentifier(high: random.next(), low: index))
             parts.repositories.append(
                 Repository(
@@ -147,6 +161,15 @@ struct StorageRoundTripTests {
                 requirements: WireSamples.requirements, volumes: [VolumeID(1), VolumeID(2)], owner: AccountID(2), group: nil,
                 isApproved: number(2, &random) == 0, changedAt: LogIndex(random.next()), spec: "{}")
         ]
+        for position in parts.repositories.indices.dropFirst() {
+            var source = WireSamples.source(StorageProtocol.allCases[Int(number(4, &random))])
+            source.hosts.removeLast(Int(number(3, &random)))
+            source.secret = String(random.next())
+            var lock = RepositoryLock(server: ServerID(1), takenAt: LogIndex(random.next()))
+            lock.isGuarded = number(2, &random) == 0
+            parts.repositories[position].source = source
+            parts.repositories[position].lock = lock
+        }
         parts.nextVolume = 21
         return parts
     }

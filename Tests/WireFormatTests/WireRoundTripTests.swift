@@ -394,6 +394,7 @@ struct GoldenBytesTests {
         let withHardware = WireStateSnapshotCoding().encode(try WireRoundTripTests.boundState())
 
         let all = [bytes, withRules, withUnmanagedDomains, withChangedRules, withSettings, withOtherName, withHardware]
-        try Golden.compare(all.map(Golden.hexadecimal), with: "snapshot-1.txt")
+        let withLock = WireStateSnapshotCoding().encode(try SourceRoundTripTests.lockedState())
+        try Golden.compare((all + [withLock]).map(Golden.hexadecimal), with: "snapshot-1.txt")
     }
 }

@@ -46,6 +46,36 @@ extension WireSamples {
         ] + definitions.map { .createVolume($0) } + exportCommands(of: name, to: repository)
     }
 
+    static func source(_ kind: StorageProtocol) -> StorageSource {
+        StorageSource(kind: kind, hosts: ["a", "b:1"], path: "c", user: "d", secret: "e", version: "3")
+    }
+
+    /// The commands with sources, locks and connections.
+    static func sourceCommands() throws -> [PoolCommand] {
+        let name = try #require(RepositoryName("main"))
+        var access = BackupAccess(address: "/srv/ovm-backups/far", key: "very-secret")
+        access.source = source(.smb)
+        let target = BackupTargetDefinition(
+            name: try #require(BackupName("far")), access: access, identity: String(repeating: "b", count: 64))
+        let reports = ConnectionFault.allCases.map {
+            ConnectionReport(location: $0.rawValue, failure: ConnectionFailure(fault: $0, detail: "ä"), paths: 1, expectedPaths: 2)
+        }
+        var connected = facts
+        connected.connections = ConnectionFacts(initiator: "iqn", reports: reports + [ConnectionReport(location: "z")])
+        var commands: [PoolCommand] = [
+            .repository(.named(name), .source(source(.ceph))), .repository(.named(name), .lock(ServerID(3), SessionNumber(5))),
+            .repository(.named(name), .unlock(ServerID(3), takenAt: LogIndex(9))), .backup(.putTarget(target, isNew: true)),
+            .serverFacts(server: ServerID(3), session: SessionNumber(5), connected),
+        ]
+        for kind in StorageProtocol.allCases {
+            let place = RepositoryPlace(kind: kind.repositoryKind, location: "c", identity: uuid)
+            var definition = RepositoryDefinition(name: name, place: place)
+            definition.source = source(kind)
+            commands.append(.addRepository(definition))
+        }
+        return commands
+    }
+
     private static func exportCommands(of name: VirtualMachineName, to repository: RepositoryReference) -> [PoolCommand] {
         let disks = [ExportedDisk(device: "xvda", volume: VolumeID(7))]
         return ExportFormat.allCases.map { .machine(.named(name), .export(ExportRequest($0, disks: disks, to: repository, isUEFI: true))) }

@@ -142,7 +142,7 @@ enum WireSamples {
             expected: LogIndex(3))
         entries.append(
             RaftEntry(index: LogIndex(UInt64(entries.count) + 1), term: Term(2), content: .command(conditional), size: 200))
-        for command in try laterCommands() + storageCommands() {
+        for command in try laterCommands() + storageCommands() + sourceCommands() {
             let entry = PoolEntry(
                 command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             entries.append(

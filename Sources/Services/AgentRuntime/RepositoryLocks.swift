@@ -14,9 +14,7 @@ package actor RepositoryLocks: RepositoryLockPort {
     private struct Sight: Sendable {
         let repository: RepositoryID
         let lock: RepositoryLock?
-        let isUsable: Bool
-        let session: SessionNumber
-        let index: LogIndex
+        let step: LockStep
         /// Set while another server has the lock.
         let obstacle: Message?
     }
@@ -31,16 +29,16 @@ package actor RepositoryLocks: RepositoryLockPort {
     package func acquire(_ location: String) async throws(VolumeError) {
         let deadline = ContinuousClock.now + Self.timeout
         var obstacle: Message?
-        // An older lock of this server does not count: its release may still be on the way.
         var grantedAt: LogIndex?
         while ContinuousClock.now < deadline, !Task.isCancelled {
             var pause = Self.pause
-            if let sight = await look(at: location), sight.index >= grantedAt ?? .zero {
+            if let sight = await look(at: location, grantedAt: grantedAt) {
                 obstacle = sight.obstacle
-                if grantedAt != nil, sight.lock?.server == server {
-                    if sight.isUsable { return }
-                } else if obstacle == nil {
-                    grantedAt = await send(.lock(server, sight.session), about: sight.repository)
+                switch sight.step {
+                case .write: return
+                case .wait: break
+                case .ask(let request):
+                    grantedAt = await send(request, about: sight.repository)
                     if grantedAt != nil { continue }
                     pause = Self.retryPause
                 }
@@ -64,20 +62,16 @@ package actor RepositoryLocks: RepositoryLockPort {
         return locations
     }
 
-    private func look(at location: String) async -> Sight? {
+    private func look(at location: String, grantedAt: LogIndex? = nil) async -> Sight? {
         guard let pool else { return nil }
         let read = await pool.read(.stale) { [server] state, _ -> Sight? in
-            guard let repository = state.repositories.values.first(where: { $0.place.location == location }),
-                let own = state.servers[server]
-            else { return nil }
+            guard let repository = state.repositories.values.first(where: { $0.place.location == location }) else { return nil }
             var obstacle: Message?
             if let owner = repository.lock?.server, owner != server {
                 obstacle = Message.repositoryLockHeld(server: state.servers[owner]?.name, repository: repository.name)
             }
-            return Sight(
-                repository: repository.id, lock: repository.lock, isUsable: repository.lock.map(state.isUsable) ?? false,
-                session: own.session,
-                index: state.appliedIndex, obstacle: obstacle)
+            let step = LockStep.next(for: server, on: repository.id, grantedAt: grantedAt, in: state)
+            return Sight(repository: repository.id, lock: repository.lock, step: step, obstacle: obstacle)
         }
         guard case .value(let sight, _) = read else { return nil }
         return sight

@@ -125,7 +125,7 @@ extension PoolSimulation {
         var commands = RandomCommands(
             state: checks.reference, machineCount: settings.workload.machines, servers: serversInOrder.map(\.id), random: random,
             numbers: clients.numbers)
-        let command = (isAboutStorage ? commands.aboutStorage() : nil) ?? commands.next()
+        let command = (isAboutStorage ? commands.aboutStorage(over: settings.storageProtocol) : nil) ?? commands.next()
         (random, clients.numbers) = (commands.random, commands.numbers)
         guard case .createMachine(let definition) = command else { return command }
         return .createMachine(givingDisks(to: definition))

@@ -8,6 +8,7 @@ extension PoolSimulation {
         for kind in FaultKind.allCases { scheduleFault(kind) }
         var outages = LeaseOutages(pool: self)
         outages.begin()
+        if settings.storageProtocol?.repositoryKind.needsLock == true { locks.play() }
         if settings.workload.movesDisks {
             mirrors.begin()
             MovingClients(self).request()

@@ -168,6 +168,7 @@ extension PoolSimulation {
     func cutPower(_ server: SimulatedServer) {
         report.counts.powerCuts += 1
         leases.powerFails(on: server)
+        locks.programs[server.id] = nil
         checks.lostPower(server.id, running: server.runningDomains)
         end(server, isOrderly: false, isSilent: true)
         cutPowerOfHost(of: server)

@@ -72,6 +72,7 @@ extension PoolSimulation {
             if !server.isReachable { return "Server \(server.id) is marked as unreachable." }
             if server.run != agent.identity.run || !server.isSessionOpen { return "The session of server \(server.id) is not open." }
         }
+        if original == nil, let sentence = locks.unsettled { return sentence }
         return leases.unsettled ?? unsettledMachine ?? snapshots.unsettled ?? backups.unsettled ?? checks.unsettledStorage(storage)
             ?? mirrors.unsettled
     }

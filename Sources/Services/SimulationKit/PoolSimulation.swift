@@ -38,6 +38,7 @@ package final class PoolSimulation {
     let coding = WireStateSnapshotCoding()
     let pool: PoolID
     private(set) lazy var mirrors = SimulatedMirrors(self)
+    private(set) lazy var locks = LockContest(self)
     package private(set) lazy var leases = SimulatedLeases(self)
     private(set) lazy var snapshots = SimulatedSnapshots(self)
 

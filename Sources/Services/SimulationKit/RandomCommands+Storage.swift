@@ -8,14 +8,27 @@ extension RandomCommands {
         state.repositories.values.first { $0.job == nil && !MovingClients.isOwn($0.place) }
     }
 
+    /// The command that adds the repository.
+    static func addition(over kind: StorageProtocol?, identity: UniqueIdentifier) -> PoolCommand {
+        guard let name = RepositoryName("main") else { preconditionFailure("a name of our own is wrong") }
+        var location = PoolSimulation.repositoryLocation
+        var source = kind.map { StorageSource(kind: $0, hosts: ["filer"], path: "/pool") }
+        if let kind, !kind.repositoryKind.hasFiles {
+            location = kind == .san ? "36a" : "f/36a"
+            source = StorageSource(kind: kind, hosts: ["array"], path: "36a", user: "ovm", secret: "AQ==")
+        }
+        let place = RepositoryPlace(kind: kind?.repositoryKind ?? .folder, location: location, identity: identity)
+        var definition = RepositoryDefinition(name: name, place: place)
+        definition.source = source
+        return .addRepository(definition)
+    }
+
     private static func volumes(in state: PoolState) -> [Volume] { state.volumes.values.sorted { $0.id < $1.id } }
 
     /// A random request about the storage. Nil if the repository is being prepared.
-    mutating func aboutStorage() -> PoolCommand? {
+    mutating func aboutStorage(over kind: StorageProtocol?) -> PoolCommand? {
         guard let repository = Self.repository(in: state) else {
-            guard state.repositories.isEmpty, let name = RepositoryName("main") else { return nil }
-            let place = RepositoryPlace(kind: .folder, location: PoolSimulation.repositoryLocation, identity: random.identifier())
-            return .addRepository(RepositoryDefinition(name: name, place: place, server: nil))
+            return state.repositories.isEmpty ? Self.addition(over: kind, identity: random.identifier()) : nil
         }
         let size = Mebibytes(100 * (1 + random.below(20)))
         let volume = random.choice(Self.volumes(in: state))

@@ -35,7 +35,8 @@ struct SimulatedStorage {
     mutating func disturb(_ place: RepositoryPlace, _ millionths: Int, known: VolumeTable, _ random: inout SplitMix64) {
         guard random.happens(millionths) else { return }
         guard random.below(2) == 0 else { return travel(known: Set(known.values.map(\.label.identity))) }
-        plant(at: place.path(of: "disks/\(random.below(2) == 0 ? "disk" : "copy")\(random.below(6)).img"))
+        let name = "\(random.below(2) == 0 ? "disk" : "copy")\(random.below(6))"
+        plant(at: place.path(of: place.kind.hasFiles ? "disks/\(name).img" : name))
     }
 
     private mutating func plant(at path: String) {

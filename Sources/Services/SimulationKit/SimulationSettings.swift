@@ -23,6 +23,14 @@ package struct SimulationSettings: Hashable, Sendable {
     /// The newest data format of the program that each server has at first. Nil for that of this program.
     var newestFormat: Int?
 
+    /// The way to the shared repository. Nil for a folder that the operator has mounted.
+    var storageProtocol: StorageProtocol? {
+        guard workload.variesStorage else { return nil }
+        // SMB takes no slots.
+        let kinds: [StorageProtocol] = [.san, .ceph, .nfs, hasHolders ? .san : .smb]
+        return kinds[Int(seed / 2 % 4)]
+    }
+
     private static var shortStarts: StartLimits {
         var limits = StartLimits()
         limits.timeout = .seconds(4)
@@ -162,6 +170,8 @@ package struct SimulationWorkload: Hashable, Sendable {
     package var networkMillionths = 0
     /// Whether further clients move the disks of writing guests.
     package var movesDisks = false
+    /// Whether the seed chooses the kinds of the repositories. Otherwise they are folders.
+    package var variesStorage = false
 
     package init() {}
 }

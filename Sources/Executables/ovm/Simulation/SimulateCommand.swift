@@ -46,6 +46,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Also move the disks of writing guests, and migrate machines with their local disks.")
     var moves = false
 
+    @Flag(help: "Let each seed choose its shared storage: a SAN, Ceph, NFS or SMB.")
+    var storage = false
+
     @Flag(help: "Print one line per seed.")
     var verbose = false
 
@@ -64,6 +67,7 @@ struct SimulateCommand: AsyncParsableCommand {
         settings.workload.networkMillionths = 200_000
         settings.workload.restoreMillionths = 60_000
         settings.workload.movesDisks = moves
+        settings.workload.variesStorage = storage
         // The check of moves counts each write, and a rollback or a restore discards some on purpose.
         if moves { (settings.workload.snapshotMillionths, settings.workload.restoreMillionths) = (0, 0) }
         let start = clock()
@@ -80,7 +84,7 @@ struct SimulateCommand: AsyncParsableCommand {
             print(
                 """
                 Seed \(seed) broke a guarantee of the pool. Repeat this run: ovm simulate --seed \(seed) --servers \(servers) --seconds \
-                \(seconds) --protection \(protection.rawValue)\(moves ? " --moves" : "")
+                \(seconds) --protection \(protection.rawValue)\(moves ? " --moves" : "")\(storage ? " --storage" : "")
                 """
             )
         }

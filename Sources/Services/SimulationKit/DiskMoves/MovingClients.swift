@@ -20,13 +20,12 @@ final class MovingClients {
     // MARK: Repositories and machines
 
     /// - Parameter server: nil for the shared repository.
-    static func repository(of server: ServerID?) -> RepositoryDefinition {
+    static func repository(of server: ServerID?, isThin: Bool = false) -> RepositoryDefinition {
         guard let name = RepositoryName(server.map { "local\($0)" } ?? "second") else { preconditionFailure("a name of our own is wrong") }
         let identity = UniqueIdentifier(high: mark, low: server?.number ?? 0)
-        return RepositoryDefinition(
-            name: name,
-            place: RepositoryPlace(kind: .folder, location: (server == nil ? "/OVS/" : "/srv/") + name.text, identity: identity),
-            server: server.map { .numbered($0) })
+        let folder = (server == nil ? "/OVS/" : "/srv/") + name.text
+        let place = RepositoryPlace(kind: isThin ? .thinPool : .folder, location: isThin ? "\(name.text)/thin" : folder, identity: identity)
+        return RepositoryDefinition(name: name, place: place, server: server.map { .numbered($0) })
     }
 
     static func isOwn(_ place: RepositoryPlace) -> Bool { place.identity.high == mark }
@@ -38,7 +37,7 @@ final class MovingClients {
     static func machine(_ number: Int, in repository: RepositoryDefinition) -> MachineDefinition {
         let text = "\(prefix)\(number)"
         guard let name = VirtualMachineName(text), let disk = VolumeName(text) else { preconditionFailure("a name of our own is wrong") }
-        let path = repository.place.path(of: VolumeKind.disk.file(named: disk, in: .folder))
+        let path = repository.place.path(of: VolumeKind.disk.file(named: disk, in: repository.place.kind))
         return MachineDefinition(
             name: name, uuid: UniqueIdentifier(high: mark, low: UInt64(number)),
             configuration: "name = '\(name)'\nkernel = '/boot/guest'\ndisk = ['\(path),raw,xvda,w']",
@@ -60,7 +59,9 @@ final class MovingClients {
     }
 
     private func command(in state: PoolState) -> PoolCommand? {
-        let wanted = [Self.repository(of: nil)] + state.activeServers.filter { $0.id.number <= 3 }.map { Self.repository(of: $0.id) }
+        let isThin = pool.settings.workload.variesStorage
+        let local = state.activeServers.filter { $0.id.number <= 3 }.map { Self.repository(of: $0.id, isThin: isThin) }
+        let wanted = [Self.repository(of: nil)] + local
         // The first repository of the pool belongs to the other clients.
         guard RandomCommands.repository(in: state) != nil, let repository = random.choice(wanted) else { return nil }
         guard state.repository(.named(repository.name)) != nil else { return .addRepository(repository) }

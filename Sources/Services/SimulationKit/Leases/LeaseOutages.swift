@@ -19,9 +19,8 @@ struct LeaseOutages {
 
     /// Does what an administrator does for protection: adds the shared repository, and sets the length of the lease.
     func prepare() {
-        guard pool.settings.hasHolders, let master = pool.master, let name = RepositoryName("main") else { return }
-        let place = RepositoryPlace(kind: .folder, location: PoolSimulation.repositoryLocation, identity: pool.random.identifier())
-        let addition = PoolCommand.addRepository(RepositoryDefinition(name: name, place: place, server: nil))
+        guard pool.settings.hasHolders, let master = pool.master else { return }
+        let addition = RandomCommands.addition(over: pool.settings.storageProtocol, identity: pool.random.identifier())
         pool.submit(addition, to: master)
         pool.submit(change(AvailabilityChange(leaseMilliseconds: pool.settings.leaseMilliseconds)), to: master)
         // A pool of fewer servers never meets the conditions, but others may join it.

@@ -190,7 +190,9 @@ final class SimulatedHolder {
         case .setBar(let isOn):
             server.host.setBar(isOn, now: now)
             leases.paths.changed(on: server)
-        case .stopStorageJobs: leases.killAgent(of: server)
+        case .stopStorageJobs:
+            pool.locks.programs[server.id] = nil
+            leases.killAgent(of: server)
         case .findUnfinishedWrites: return .writes(leases.paths.unfinishedWrites(of: server))
         case .reboot: leases.reset(server)
         }
