@@ -49,6 +49,38 @@ import Testing
         #expect(scene.state.repositories[id]?.lock == (hasHolder ? nil : lock))
     }
 
+    @Test("a frozen server begins no change")
+    func frozen() throws {
+        var scene = try PoolScene.protected()
+        let id = try scene.connect("san:36a", at: "36a")
+        let lock = try scene.takeLock(id, by: two)
+        var report = HolderReport(state: .ready, seesSlots: true, asOf: scene.state.appliedIndex)
+        report.isFrozen = true
+
+        scene.apply(.lease(server: two, session: scene.session(of: two), .holder(report)), by: .server(two))
+
+        #expect(!scene.state.isUsable(lock))
+        #expect(scene.state.locksEndedByFence(of: two) == [id])
+    }
+
+    @Test("a failed setup does not end the lock of an earlier attempt")
+    func failedSetup() throws {
+        var scene = try PoolScene.protected()
+        var definition = try StorageScene.repository("far", at: "36a", kind: .san)
+        definition.source = StorageSource(address: "san:36a")
+        let outcome = scene.apply(.addRepository(definition))
+        let job = try scene.task(outcome)
+        let id = RepositoryID(job.number)
+        let lock = try scene.takeLock(id, by: two)
+
+        scene.report(job, .failed(cause: .repositoryLockUnconfirmed))
+
+        #expect(scene.state.repositories[id]?.lock == lock)
+        scene.apply(.repository(.numbered(id), .unlock(two, takenAt: lock.takenAt)), by: .server(two))
+        scene.apply(.repository(.numbered(id), .remove))
+        #expect(scene.state.repositories[id] == nil)
+    }
+
     @Test("a source is used once, hides no repository, and shows no secret")
     func sources() throws {
         var scene = try PoolScene.protected()

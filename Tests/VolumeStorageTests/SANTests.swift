@@ -87,6 +87,23 @@ struct SANTests {
         #expect(!exists(link))
     }
 
+    @Test("neither an old draft nor the copy of a failed move loses its extents while its maker may write")
+    func keepsExtentsOfCopy() throws {
+        try prepare(with: "copy")
+        _ = try first.draftPath("slow", as: attempt(3), bytes: 1)
+        let free = try first.ownGroup().freeBytes
+
+        try second.expire(at: PoolTime(ofFile: Int64(Date().timeIntervalSince1970) + 700_000))
+        #expect(try second.deleteCopy(volume("copy"), as: attempt(4)))
+        try second.purge(volume("copy").binEntry)
+        try second.expire()
+
+        #expect(try second.missing(among: ["copy"]) == ["copy"])
+        #expect(try second.ownGroup().freeBytes == free)
+        try first.expire()
+        #expect(try second.ownGroup().drafts.count == 0)
+    }
+
     @Test("a failed restore leaves the disk in the bin")
     func keepsBinAfterFailure() throws {
         try prepare(with: "web")

@@ -78,11 +78,12 @@ struct HolderHostTests {
                 put block/dm-1/slaves/loop0 ''; put block/dm-1/inflight '   3   1'; put block/loop0/loop/backing_file /nfs/a.img
                 put block/loop1/loop/backing_file /fast/a.img; put block/dm-2/slaves/sda ''; put block/dm-2/slaves/sdb ''
                 ln -s ../host1/sda block/sda; ln -s ../host2/sdb block/sdb; put block/dm-2/dm/name ovm_36-a
+                put block/dm-3/dm/uuid mpath-37; put block/dm-3/slaves/sdc ''
                 """))
         let disks = GuestDisks(root: root)
 
         #expect(disks.used(by: [7]) == (["dm-1"], [], ["/nfs/a.qcow2"]) && disks.used(by: [8]) == ([], [], []))
-        #expect(disks.changingLUNs() == ["dm-7", "sda", "sdb"])
+        #expect(disks.changingLUNs() == ["dm-7", "sda", "sdb", "sdc"])
         #expect(disks.hasWritesInFlight("dm-1") && !disks.hasWritesInFlight("dm-2"))
         #expect(["dm-1", "loop1", "sda", "sdb", "dm-2"].map(disks.isBarrable) == [true, false, true, false, false])
         #expect(["/var/log/qemu", "/nfs/a", "/fast/a"].map(disks.writes(toFile:)) == [.none, .barrable, .unbarrable])

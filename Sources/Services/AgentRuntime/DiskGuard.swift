@@ -19,6 +19,8 @@ struct DiskGuard: Sendable {
     let server: ServerID
     let pool: any PoolGateway
     let volumes: any VolumePort
+    /// The time between two looks at storage for which a start waits.
+    var retryPause = Duration.seconds(2)
 
     var activation: VolumeActivation { VolumeActivation(server: server, pool: pool, volumes: volumes) }
 
@@ -52,7 +54,7 @@ struct DiskGuard: Sendable {
 
     // MARK: Starts and attachments
 
-    private func claimDisks(of operation: DomainOperation) async throws(VolumeError) {
+    func claimDisks(of operation: DomainOperation) async throws(VolumeError) {
         switch operation {
         case .createPaused(let specification) where !specification.requirements.disks.isEmpty:
             try await prepareStart(of: specification)
@@ -61,7 +63,7 @@ struct DiskGuard: Sendable {
             // A disk that travels gets its device when it arrives.
             let travelling = Set(transfer.disks.flatMap { [$0.original.path, $0.copy.path] })
             let staying = specification.requirements.disks.filter { !travelling.contains(StoragePath.normalized($0.path)) }
-            try await activation.activate(staying, forNew: nil, in: try await state())
+            try await activation.activate(staying, forNew: nil, isArriving: true, in: try await state())
         case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
             let state = try await state()
             for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
@@ -100,7 +102,7 @@ struct DiskGuard: Sendable {
         async throws(VolumeError) -> Bool
     {
         repeat {
-            do { try await Task.sleep(for: Self.pause) } catch { return false }
+            do { try await Task.sleep(for: retryPause) } catch { return false }
             let state = try await self.state()
             guard ContinuousClock.now < end, let machine = starting(specification, in: state) else { return false }
             if case .stop? = machine.placement?.order?.action { return false }

@@ -1,4 +1,5 @@
 import AgentPorts
+import Glibc
 import PoolModel
 
 /// The changes of a volume group. A value exists only while this server has the lock.
@@ -54,10 +55,11 @@ struct LUNChange {
         guard try free(volume) else { throw .san("delete \(path(volume))", "a program still has it open") }
     }
 
-    /// Ends a draft. That of another server keeps its extents, because its writes may wait in the queue of multipath.
+    /// Ends a draft or the copy of a move. That of another server keeps its extents, because its writes may wait in multipath.
     func abandon(_ draft: LUNGroup.Volume) throws(StorageStop) {
         if draft.facts["maker"] == maker, try free(draft) { return }
-        try tag(draft, ["draft": "none"])
+        try tag(draft, ["draft": "none", "ended": "\(time(nil))"])
+        if !draft.name.hasPrefix(LUNGroup.draftPrefix) { try rename(draft, to: LUNGroup.draftPrefix + draft.uuid) }
     }
 
     /// Enlarges a volume by exactly the extents of a cleared draft. So no server ever sees a part that is not cleared.

@@ -6,7 +6,7 @@ import PoolModel
 struct SANEngine: StorageEngine {
     /// After so many cleared bytes, the engine checks that the draft is still wanted.
     private static let clearingStep: Int64 = 4 << 30
-    /// After this time, any server frees a draft.
+    /// After this time, any server ends a draft. After the same time again, any server frees it.
     private static let draftTime = Duration.seconds(7 * 86_400)
 
     let place: RepositoryPlace
@@ -310,6 +310,17 @@ struct SANEngine: StorageEngine {
         }
     }
 
+    /// A move writes to its copy after `publish`. So the copy ends like a draft.
+    func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        try abandonDrafts(in: ownGroup()) { $0.volume == volume.file && $0.attempt.isBefore(attempt) }
+        return try changing { (change) throws(StorageStop) -> Bool in
+            guard let found = change.group[volume.file] else { return true }
+            guard found.facts.note?.names(volume.label, of: pool) == true else { return false }
+            try change.abandon(found)
+            return true
+        }
+    }
+
     func bin() throws(StorageStop) -> [BinEntry] { try ownGroup().volumes.compactMap(\.facts.binEntry) }
 
     /// The volume stays in the bin until `publish` renames it. So a failed attempt deletes nothing.
@@ -326,20 +337,24 @@ struct SANEngine: StorageEngine {
         }
     }
 
-    func expire() throws(StorageStop) {
-        for volume in try ownGroup().volumes where isExpired(volume) {
+    func expire() throws(StorageStop) { try expire(at: PoolTime(ofFile: Int64(time(nil)))) }
+
+    func expire(at now: PoolTime) throws(StorageStop) {
+        for volume in try ownGroup().volumes where isExpired(volume, at: now) {
             try changing { (change) throws(StorageStop) in
-                guard let found = change.group[volume.name], isExpired(found) else { return }
+                guard let found = change.group[volume.name], isExpired(found, at: now) else { return }
+                // Its maker may still write: a copy can be slow, and a clock can be wrong.
+                if found.facts.binEntry == nil, found.draft != nil { return try change.abandon(found) }
                 try change.free(found)
             }
         }
     }
 
-    private func isExpired(_ volume: LUNGroup.Volume) -> Bool {
-        let now = PoolTime(ofFile: Int64(time(nil)))
+    private func isExpired(_ volume: LUNGroup.Volume, at now: PoolTime) -> Bool {
         if let entry = volume.facts.binEntry { return entry.deleted + settings.binTime <= now }
         guard volume.name.hasPrefix(LUNGroup.draftPrefix) else { return false }
         if volume.draft == nil, volume.facts["maker"] == maker { return true }
-        return PoolTime(ofFile: volume.facts.made) + Self.draftTime <= now
+        let ended: Int64? = volume.facts["ended"].flatMap { Int64($0) }
+        return PoolTime(ofFile: ended ?? volume.facts.made) + Self.draftTime <= now
     }
 }

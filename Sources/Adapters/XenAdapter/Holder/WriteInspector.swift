@@ -120,8 +120,11 @@ struct GuestDisks {
         for process in names(in: "\(root)/proc") where Int(process) != nil && line("\(root)/proc/\(process)/comm") == "lvm" {
             let words = (SystemFile.text("\(root)/proc/\(process)/cmdline") ?? "").split(separator: "\0")
             if words.isEmpty {
-                let volumes = names(in: "\(root)/sys/class/block").filter { line("\(folder($0))/dm/name").hasPrefix("ovm_") }
-                found.formUnion(volumes.flatMap { leaves(of: $0) })
+                // A new LUN has no volume yet.
+                let devices = names(in: "\(root)/sys/class/block").filter {
+                    line("\(folder($0))/dm/name").hasPrefix("ovm_") || line("\(folder($0))/dm/uuid").hasPrefix("mpath-")
+                }
+                found.formUnion(devices.flatMap { leaves(of: $0) })
             } else if !words.contains("--readonly"), let path = words.drop(while: { $0 != "--devices" }).dropFirst().first {
                 found.insert(name(ofLink: "\(root)\(path)") ?? String(path.split(separator: "/").last ?? ""))
             }

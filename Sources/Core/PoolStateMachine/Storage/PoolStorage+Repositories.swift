@@ -29,6 +29,7 @@ extension PoolStorage {
             known.place.location == definition.place.location
         {
             if let source = definition.source {
+                try requireOneFiler(source, for: known, pool)
                 known.source = source
                 store(known, at: context.index)
             }
@@ -83,6 +84,7 @@ extension PoolStorage {
                 context.note(.repository, object.text, .repositoryChanged, .repositoryRenamed(former: former, repository: name))
             }
         case .source(var source):
+            try requireOneFiler(source, for: repository, pool)
             if source.version.isEmpty { source.version = repository.source?.version ?? "" }
             repository.source = source
             store(repository, at: context.index)
@@ -114,6 +116,15 @@ extension PoolStorage {
         case .remove: try remove(repository, pool, &context)
         }
         return .none
+    }
+
+    /// A busy server keeps its old mount. If the new host has a replica, a migration or a backup would continue with old data.
+    private func requireOneFiler(_ source: StorageSource, for repository: Repository, _ pool: StorageSurroundings) throws(Refused) {
+        guard repository.place.kind.hasFiles, repository.takesDisks, source.hosts != repository.source?.hosts else { return }
+        let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0, in: pool.machines) }
+        let placed = users.compactMap { pool.machines.stored($0)?.machine }.filter { $0.placement != nil }
+        guard let user = placed.map(\.name).min() else { return }
+        throw Refused(.repositoryInUse, .sourceHostInUse(repository: repository.name, vm: user))
     }
 
     /// Removes a repository with all its volumes and templates from the state. The files stay.
@@ -191,7 +202,13 @@ extension PoolStorage {
 
     /// Takes a repository out of the pool that could not be prepared.
     mutating func unprepared(_ id: RepositoryID, _ cause: Message, _ context: inout ApplyContext) {
-        guard let repository = repositories[id], repository.job != nil else { return }
+        guard var repository = repositories[id], repository.job != nil else { return }
+        // LVM may still write for an earlier attempt. The same LUN could be added again, with a second lock.
+        guard repository.lock == nil else {
+            repository.job = nil
+            store(repository, at: context.index)
+            return
+        }
         change { $0.repositories[id] = nil }
         context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryNotAdded(repository: repository.name, cause: cause))
     }

@@ -36,7 +36,14 @@ extension PoolState {
     }
 
     /// Whether the owner may begin to write: its holder has confirmed the lock, or no FENCED will end the lock.
+    ///
+    /// A freeze stops the agent's work only once. So nothing may begin during a freeze.
     package func isUsable(_ lock: RepositoryLock) -> Bool {
+        if lock.isGuarded, leaseTerms != nil, servers[lock.server]?.lease.holder.isFrozen == true { return false }
+        return isConfirmed(lock)
+    }
+
+    private func isConfirmed(_ lock: RepositoryLock) -> Bool {
         guard lock.isGuarded, let terms = leaseTerms else { return true }
         guard let holder = servers[lock.server]?.lease.holder else { return false }
         return holder.state == .ready && holder.asOf >= max(lock.takenAt, terms.since)
@@ -46,7 +53,7 @@ extension PoolState {
     package func locksEndedByFence(of server: ServerID) -> [RepositoryID] {
         guard let terms = leaseTerms else { return [] }
         return storage.locked(by: server).compactMap { repository in
-            guard let lock = repository.lock, lock.isGuarded, lock.takenAt > terms.since || isUsable(lock) else { return nil }
+            guard let lock = repository.lock, lock.isGuarded, lock.takenAt > terms.since || isConfirmed(lock) else { return nil }
             return repository.id
         }
     }
