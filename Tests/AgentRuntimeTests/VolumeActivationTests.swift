@@ -11,5 +11,7 @@ struct VolumeActivationTests {
 
         #expect(isBarring == (access == DiskAccess.write))
         #expect(VolumeActivation.use(of: access, isNewWriter: false) != .start)
+        #expect((VolumeActivation.use(of: access, isNewWriter: false) == .reboot) == isBarring)
+        #expect(VolumeActivation.use(of: access, isNewWriter: false, isArriving: true) != .reboot)
     }
 }

@@ -51,6 +51,8 @@ struct CephTests {
         try send(2, to: new)
 
         #expect(throws: StorageStop.self) { try send(3, to: old) }
+        await #expect(throws: VolumeError.self) { try await world.first.activate(world.web, for: .reboot) }
+        try await world.second.activate(world.web, for: .reboot)
         let again = try await world.activate(on: world.first, for: .migrationTarget)
         let found = try OpenFile.device(at: again, writable: false).read(limit: 1)
         #expect(found == [2])
@@ -122,6 +124,19 @@ struct CephTests {
         #expect(offer.content == .free)
         #expect(offer.caveats == [.oneCopy, .unknownSpace])
         #expect(faults == [.denied, .denied, .notFound])
+    }
+
+    @Test("a trial recognises the pool's own repository, and its images have no time")
+    func recognises() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+
+        let offer = try world.second.ceph.trial(of: world.fixture.source, at: nil)
+        let files = try world.first.engine(for: world.fixture.place).survey().files
+
+        #expect(offer.content == .thisPool)
+        #expect(files.count == 1)
+        #expect(files.first?.changed == nil)
     }
 
     @Test("a table is read with its empty values and its repeated lines")

@@ -141,6 +141,9 @@ package struct RepositoryDefinition: Hashable, Sendable {
 
 /// A repository as one server sees it. It is a part of the server's facts.
 package struct RepositorySighting: Hashable, Sendable {
+    /// The capacity and the free space of storage that reports neither. It refuses no disk, and is never shown.
+    package static let assumedSpace = Mebibytes(1 << 30)
+
     package let identity: UniqueIdentifier
     package let capacity: Mebibytes
     /// The free space, rounded down to a 128th of the capacity. So the facts of a server rarely change.

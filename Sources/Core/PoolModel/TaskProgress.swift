@@ -32,6 +32,8 @@ package enum TaskPhase: String, Hashable, Sendable, CaseIterable {
     case retrying = "waiting to try again"
     /// The server has begun the task, and sends no reports any more. The task's cause says what to do.
     case serverSilent = "waiting for its server"
+    /// The server of a start does not reach the repository of a disk.
+    case storageSilent = "waiting for its storage"
     /// A phase of a newer agent that this version does not know.
     case other = "working"
 }

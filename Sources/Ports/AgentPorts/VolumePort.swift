@@ -108,6 +108,8 @@ package enum VolumeUse: Hashable, Sendable {
     case start
     /// This server will write, and another one may still do so: the source of a migration, or a guest that shares the disk.
     case migrationTarget
+    /// The only writer goes on without a word of the pool. Storage that has barred it refuses that.
+    case reboot
     case read
 }
 
@@ -158,8 +160,8 @@ package struct StoredFile: Hashable, Sendable {
     package let bytes: Int64
     /// The space that the file takes. It is less than `bytes` if the file has holes.
     package let allocatedBytes: Int64
-    /// The time of the last change, as the file system has it.
-    package let changed: PoolTime
+    /// The time of the last change, as the file system has it. Nil if the storage does not tell.
+    package let changed: PoolTime?
     /// The volume that the file's note names. Nil if no pool has made or adopted the file.
     package var label: VolumeLabel?
     /// Nil unless the file has no note, and begins like a disk image that is not raw.
@@ -169,7 +171,7 @@ package struct StoredFile: Hashable, Sendable {
     /// The path of a file with later changes of this disk. Nil for a file with a note.
     package var snapshot: String?
 
-    package init(file: String, bytes: Int64, allocatedBytes: Int64, changed: PoolTime) {
+    package init(file: String, bytes: Int64, allocatedBytes: Int64, changed: PoolTime?) {
         self.file = file
         self.bytes = bytes
         self.allocatedBytes = allocatedBytes

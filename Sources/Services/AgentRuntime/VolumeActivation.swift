@@ -10,18 +10,21 @@ struct VolumeActivation: Sendable {
     let volumes: any VolumePort
 
     /// Only the single writer of a disk may bar the others.
-    static func use(of access: DiskAccess, isNewWriter: Bool) -> VolumeUse {
+    static func use(of access: DiskAccess, isNewWriter: Bool, isArriving: Bool = false) -> VolumeUse {
         guard access.isWritten else { return .read }
-        return isNewWriter && access == .write ? .start : .migrationTarget
+        guard access == .write, !isArriving else { return .migrationTarget }
+        return isNewWriter ? .start : .reboot
     }
 
     /// - Parameter writer: the machine, if the log has just given it these disks. Nil for a migration, and for a reboot without a master.
-    func activate(_ disks: [MachineDisk], forNew writer: VirtualMachine?, in state: PoolState) async throws(VolumeError) {
+    func activate(_ disks: [MachineDisk], forNew writer: VirtualMachine?, isArriving: Bool = false, in state: PoolState)
+        async throws(VolumeError)
+    {
         for disk in disks {
             guard let volume = state.volumes.at(disk.path), let place = state.repositories[volume.repository]?.place,
                 place.kind.needsActivation
             else { continue }
-            let use = Self.use(of: disk.access, isNewWriter: writer != nil)
+            let use = Self.use(of: disk.access, isNewWriter: writer != nil, isArriving: isArriving)
             if use == .start, let writer { try await requirePlacement(of: writer) }
             try await volumes.activate(VolumePlace(volume, in: place), for: use)
         }

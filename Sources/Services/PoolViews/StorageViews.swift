@@ -34,11 +34,12 @@ package enum VolumeStatusWord: String, CaseIterable {
 extension RepositoryDocument {
     package init(_ repository: Repository, _ state: PoolView) {
         let space = state.space(of: repository)
+        let measured = space?.isMeasured == true ? space : nil
         let status: RepositoryStatusWord = repository.job != nil ? .preparing : state.isUnreachable(repository) ? .unreachable : .ready
         self.init(
             name: repository.name.text, id: repository.id.number, kind: repository.place.kind.rawValue,
             location: repository.place.location, identity: repository.place.identity.description, status: status.rawValue,
-            task: repository.job?.number, capacityMiB: space?.capacity.count, freeMiB: space?.free.count, canClone: space?.canClone,
+            task: repository.job?.number, capacityMiB: measured?.capacity.count, freeMiB: measured?.free.count, canClone: space?.canClone,
             servers: state.servers(seeing: repository).map(\.name).sorted().map(\.text), volumeCount: state.volumes(of: repository.id).count
         )
         allocatedMiB = space?.allocated.count

@@ -57,7 +57,7 @@ export function MoveDialog({ volume, view, onTask, onClose }) {
           label="To repository"
           name="repository"
           data-focus
-          options=${reachable.map((repository) => [repository.name, `${repository.name} (${size(repository.freeMiB)} free)`])}
+          options=${reachable.map(({ name, freeMiB }) => [name, freeMiB === undefined ? name : `${name} (${size(freeMiB)} free)`])}
           help="The former file stays in the bin for a day."
         />
         ${machine?.status === "Running" && html`<p>${machine.name} keeps running.</p>`}

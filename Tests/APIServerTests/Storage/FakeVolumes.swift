@@ -12,6 +12,7 @@ final class FakeVolumes: VolumePort {
         var texts: [String: String] = [:]
         /// The files that do not exist.
         var lost: Set<String> = []
+        var offer: StorageOffer?
     }
 
     private let state = Mutex(State())
@@ -42,6 +43,17 @@ final class FakeVolumes: VolumePort {
     func lose(_ file: String) { state.withLock { _ = $0.lost.insert(file) } }
     /// The sizes of the parts that were stored, in order.
     var parts: [Int] { state.withLock { $0.parts } }
+
+    /// The result of each trial from now on.
+    func offer(_ content: StorageContent, at location: String) {
+        state.withLock { $0.offer = StorageOffer(address: location, location: location, content: content) }
+    }
+    var offered: StorageOffer? { state.withLock { $0.offer } }
+
+    func trial(of source: StorageSource, at folder: String?) async throws(ConnectionFailure) -> StorageOffer {
+        guard let offered else { throw ConnectionFailure(fault: .unreachable) }
+        return offered
+    }
 
     func sightings(of places: [RepositoryPlace]) async -> [RepositorySighting] { [] }
 

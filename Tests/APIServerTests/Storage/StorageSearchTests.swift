@@ -1,9 +1,24 @@
 import APIDocuments
+import CoreMetrics
 import PoolModel
 import PoolRequests
+import PoolStateMachine
 import Testing
 
 @testable import APIServer
+
+/// Beta finds the same storage as alpha.
+private struct AgreeingServer: MemberReading {
+    let volumes: FakeVolumes
+
+    func read(_ path: String, from server: MemberDocument) -> [UInt8]? { nil }
+
+    func post(_ body: [UInt8], to path: String, of server: MemberDocument) -> [UInt8]? {
+        guard let found = volumes.offered else { return nil }
+        let offer = StorageOfferDocument(address: found.address, location: found.location, content: found.content.rawValue, caveats: [])
+        return try? APIJSON.bytes(of: StorageSearchDocument(servers: [ServerOffersDocument(server: server.name, offers: [offer])]))
+    }
+}
 
 @Suite("The trial of shared storage on all servers")
 struct StorageSearchTests {
@@ -42,6 +57,65 @@ struct StorageSearchTests {
             let passed = try #require(StorageSearch.request(for: source))
             #expect(try StorageSearch.source(passed) == source)
         }
+    }
+
+    /// Adds the repository `far`, whose storage reports no space.
+    private func add(_ source: String, at location: String, _ volumes: FakeVolumes) async throws -> StorageScene {
+        let monitoring = APIMonitoring(factory: NOOPMetricsHandler.instance, sources: [], members: AgreeingServer(volumes: volumes))
+        let storage = try await StorageScene(try await Scene(monitoring: monitoring, volumes: volumes))
+        volumes.offer(.free, at: location)
+        let added = try await storage.scene.send("POST", "/v1/repositories", #"{"name": "far", "source": \#(source)}"#)
+        try #require(added.status == 201, "\(added.text)")
+        let identity = UniqueIdentifier(high: 7, low: 3)
+        try await storage.end(added.document(RepositoryDocument.self).task, StorageFindings(identity: identity))
+        let space = RepositorySighting.assumedSpace
+        let sighting = RepositorySighting(identity: identity, capacity: space, free: space, canClone: true)
+        let facts = Scene.facts(memory: 4_096, repositories: [sighting])
+        await storage.scene.gateway.apply(.serverFacts(server: ServerID(1), session: SessionNumber(1), facts), .server(ServerID(1)))
+        return storage
+    }
+
+    @Test("a new key must lead to the same repository, and no answer has it or an assumed space")
+    func changesKey() async throws {
+        let volumes = FakeVolumes()
+        let location = "\(Scene.pool)/vms"
+        let scene = try await add(#"{"address": "ceph://a/vms", "user": "ovm", "secret": "AQ=="}"#, at: location, volumes).scene
+        let body = #"{"source": {"address": "ceph://b/vms", "secret": "hush"}}"#
+
+        let empty = try await scene.send("PATCH", "/v1/repositories/far", body)
+        volumes.offer(.thisPool, at: location)
+        let keyless = try await scene.send("PATCH", "/v1/repositories/far", #"{"source": {"address": "ceph://b/vms"}}"#)
+        let changed = try await scene.send("PATCH", "/v1/repositories/far", body)
+
+        let shown = try changed.document(RepositoryDocument.self)
+        let sources = await scene.gateway.state.storageConnections.map(\.source)
+        #expect(empty.status == 409)
+        #expect(keyless.status == 400)
+        #expect(sources == [StorageSource(kind: .ceph, hosts: ["b"], path: "vms", user: "ovm", secret: "hush")])
+        #expect(shown.servers == ["alpha"])
+        #expect(shown.capacityMiB == nil)
+        #expect(!changed.text.contains("hush"))
+    }
+
+    @Test("a filer changes only while its machines are off, and a start names its wait for the filer")
+    func changesFiler() async throws {
+        let volumes = FakeVolumes()
+        let storage = try await add(#"{"address": "nfs://a/vms"}"#, at: "/srv/ovm/far", volumes)
+        let scene = storage.scene
+        let disk = try await storage.make(#"{"name": "data", "sizeMiB": 8, "repository": "far"}"#)
+        _ = try await storage.createMachine(#"{"configuration": "name = 'db'\nmemory = 512\ndisk = ['file:\#(disk.path),xvda,w']\n"}"#)
+        volumes.offer(.thisPool, at: "/srv/ovm/far")
+
+        let idle = try await scene.send("PATCH", "/v1/repositories/far", #"{"source": {"address": "nfs://b/vms"}}"#)
+        let start = try await scene.send("POST", "/v1/vms/db/start").document(TaskBegunDocument.self)
+        let busy = try await scene.send("PATCH", "/v1/repositories/far", #"{"source": {"address": "nfs://c/vms"}}"#)
+        let blind = Scene.facts(memory: 4_096)
+        await scene.gateway.apply(.serverFacts(server: ServerID(1), session: SessionNumber(1), blind), .server(ServerID(1)))
+        let task = try await scene.send("GET", "/v1/tasks/\(start.task.id)").document(TaskDocument.self)
+
+        #expect(idle.status == 200)
+        #expect(busy.status == 409)
+        #expect(task.progress?.phase == TaskPhase.storageSilent.rawValue)
     }
 
     @Test("a failed trial names the servers, adds nothing, and shows no secret")

@@ -234,8 +234,17 @@ struct CephEngine: StorageEngine {
         let client = try checkedClient(for: file)
         let image = try client.images.require(file)
         let writers = CephWriters(of: image.id, client)
-        // A new device has the map with the blocklist. Each OSD fetches that map before it serves the device.
-        if use == .start, try writers.bar(except: attachments.device(file)) { try deactivate(file) }
+        if use == .start {
+            let barred = try writers.bar(except: attachments.device(file))
+            // A new device has the map with the blocklist. Each OSD fetches that map before it serves the device.
+            if !barred.isEmpty { try deactivate(file) }
+            // The records go last, so that a repeated call replaces the device too.
+            try writers.forget(barred)
+        }
+        // A barred guest gets I/O errors and may reboot. A new device would have an address that is not barred.
+        if use == .reboot, let own = try attachments.device(file), try writers.haveReplaced(own) {
+            throw .other("Another server has taken over the disk \(file). Check the pool with `ovm pool status`.")
+        }
         let device = try attachments.attach(file, image, client)
         if use != .read { try writers.add(device) }
         return attachments.path(of: device)
@@ -286,7 +295,7 @@ struct CephEngine: StorageEngine {
         let notes = try client.notes.table()
         var files: [StoredFile] = []
         for row in rows.sorted(by: { $0.image < $1.image }).prefix(100_000) {
-            var file = StoredFile(file: row.image, bytes: row.size, allocatedBytes: row.size, changed: PoolTime(ofFile: 0))
+            var file = StoredFile(file: row.image, bytes: row.size, allocatedBytes: row.size, changed: nil)
             if let id = row.id, let note = notes[id] { file.label = SmallDocument.decode(VolumeNote.self, note)?.label }
             files.append(file)
         }

@@ -24,7 +24,7 @@ struct CephSpace: Sendable {
     }
 
     /// Ceph reports zeros without a manager. That must not refuse all disks.
-    private static let assumedBytes: Int64 = 1 << 50
+    private static let assumedBytes: Int64 = RepositorySighting.assumedSpace.bytes
 
     let capacity: Int64
     let free: Int64

@@ -18,15 +18,24 @@ struct CephWriters {
         if Self.isAddress(device.address) { try record.remove(device.address) }
     }
 
-    /// Puts the other writers on Ceph's blocklist, and returns whether there were any.
-    func bar(except own: CephDevice?) throws(StorageStop) -> Bool {
+    /// Puts the other writers on Ceph's blocklist, and returns their addresses.
+    func bar(except own: CephDevice?) throws(StorageStop) -> [String] {
         let others = try record.table().keys.filter { $0 != own?.address && Self.isAddress($0) }
         for address in others {
             let answer = record.client.run(.ceph, ["osd", "blocklist", "add", address, Self.barredSeconds])
             try answer.require(to: "blocklist the disk's former writer \(address)")
-            try record.remove(address)
         }
-        return !others.isEmpty
+        return others
+    }
+
+    func forget(_ barred: [String]) throws(StorageStop) {
+        for address in barred { try record.remove(address) }
+    }
+
+    /// Whether the image has writers, and this device is none of them.
+    func haveReplaced(_ device: CephDevice) throws(StorageStop) -> Bool {
+        let table = try record.table()
+        return !table.isEmpty && table[device.address] == nil
     }
 
     /// `IP:0/NONCE`. Without a nonce, Ceph would bar all disks of a server.

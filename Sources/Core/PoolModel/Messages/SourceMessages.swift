@@ -23,6 +23,7 @@ extension Message {
     package static let sourceDoesNotExist = Message(code: "source-does-not-exist")
     package static let sourceFolderOccupied = Message(code: "source-folder-occupied")
     package static let sourceFolderOverlaps = Message(code: "source-folder-overlaps")
+    package static let sourceHostInUse = Message(code: "source-host-in-use")
     package static let sourceIsSilent = Message(code: "source-is-silent")
     package static let sourceIsUnsuitable = Message(code: "source-is-unsuitable")
     package static let sourceNeedsClient = Message(code: "source-needs-client")

@@ -15,6 +15,9 @@ package struct RepositorySpace: Hashable, Sendable {
     /// The limit for `allocated`.
     package let allocationLimit: Mebibytes
 
+    /// False if `capacity` and `free` are only assumed.
+    package var isMeasured: Bool { capacity != RepositorySighting.assumedSpace || free != capacity }
+
     /// The free space for the data of further volumes.
     package var available: Mebibytes { free - reserved }
 

@@ -36,7 +36,7 @@ package struct RepositoryDocument: PageElement {
             Field("identity", .uuid, "The identifier that the storage carries itself."),
             Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if it answers no server."),
             Field("task", "The task that prepares the repository; absent if it is prepared."),
-            Field("capacityMiB", "The size of the storage; absent if no server sees the repository."),
+            Field("capacityMiB", "The size of the storage; absent if no server sees the repository, or if Ceph reports none."),
             Field("freeMiB", "The free space; absent if no server sees the repository."),
             Field("canClone", "Whether a disk can be cloned without copying it. Absent if no server sees the repository."),
             Field("servers", .serverName, "The names of the servers that see it."),
@@ -123,7 +123,7 @@ package struct StoredFileDocument: PageElement {
     package var file: String
     package var bytes: Int64
     package var allocatedBytes: Int64
-    package var changedAt: APITime
+    package var changedAt: APITime?
     package var volume: String?
     package var machines: [String]?
     package var expectedMiB: Int?
@@ -137,7 +137,7 @@ package struct StoredFileDocument: PageElement {
             Field("file", "The path within the repository, or the name of a logical volume."),
             Field("bytes", "The length of the file."),
             Field("allocatedBytes", "The space that the file takes. It is less than `bytes` if the file has holes."),
-            Field("changedAt", "The time of the file's last change."),
+            Field("changedAt", "The time of the file's last change. Absent in Ceph."),
             Field("volume", .volumeName, "The name of the volume that the file belongs to. Absent if the pool does not know the file."),
             Field("machines", .machineName, "The virtual machines that have the file, under any path. Absent if there is none."),
             Field("expectedMiB", "The size that the pool has recorded for the volume. Absent unless the file has another size."),
@@ -150,7 +150,7 @@ package struct StoredFileDocument: PageElement {
             Field("format", .imageFormat, "The format of a foreign disk image. Absent for raw data and for all other files."),
         ])
 
-    package init(file: String, bytes: Int64, allocatedBytes: Int64, changedAt: APITime, volume: String?) {
+    package init(file: String, bytes: Int64, allocatedBytes: Int64, changedAt: APITime?, volume: String?) {
         self.file = file
         self.bytes = bytes
         self.allocatedBytes = allocatedBytes

@@ -74,6 +74,10 @@ enum SourceWords {
         {path} overlaps with the folder of the {backups?backup target|repository} "{name}", and the pool would mount storage on one of \
         them. => Choose another name or path.
         """,
+        .sourceHostInUse: """
+        Virtual machine "{vm}" uses repository "{repository}" through its present host. => Stop the machines with disks there \
+        first[: `ovm vm stop {vm}`].
+        """,
         .sourceIsSilent: """
         {address?{address}|The storage} does not answer{detail? ({detail})}. => Check the address, the storage and the network to it.
         """,

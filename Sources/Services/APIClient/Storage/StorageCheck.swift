@@ -68,9 +68,10 @@ extension RepositoryText {
                 .init("USED BY"),
             ])
             for (repository, file) in files {
+                let changed: String = file.changedAt.map { QuantityText.time($0) } ?? "-"
                 table.add([
                     repository, file.file, QuantityText.bytes(file.bytes), QuantityText.bytes(file.allocatedBytes),
-                    QuantityText.time(file.changedAt), file.volume ?? "-", (file.machines ?? ["-"]).joined(separator: ", "),
+                    changed, file.volume ?? "-", (file.machines ?? ["-"]).joined(separator: ", "),
                 ])
             }
             blocks.append(table)

@@ -249,6 +249,10 @@ extension BackupAccess {
             guard var filer = StorageSource(address: next.address, user: user, secret: secret), !filer.path.isEmpty else {
                 throw APIRefusal(PoolRefusal(.invalidValue, .backupAddressInvalid))
             }
+            // The stored password must not go to a new host without somebody who knows it.
+            guard secret.isEmpty || change.password != nil || filer.hosts == source?.hosts else {
+                throw APIRefusal(.badRequest, cause: "The share has a user.", remedy: "Give the password of that user too.")
+            }
             if let source, source.description == filer.description { filer.version = source.version }
             next.source = filer
             next.address = "\(Self.mountFolder)/\(name)"

@@ -41,7 +41,7 @@ enum PoolMetrics {
         for repository in state.repositories where repository.job == nil {
             let name = MetricLabel("repository", repository.name.text)
             seen.add(state.servers(seeing: repository).count, name)
-            guard let space = state.space(of: repository) else { continue }
+            guard let space = state.space(of: repository), space.isMeasured else { continue }
             capacity.add(bytes(space.capacity), name)
             free.add(bytes(space.free), name)
         }

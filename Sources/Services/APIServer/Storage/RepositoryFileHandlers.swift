@@ -87,7 +87,7 @@ struct RepositoryFileHandlers: Handlers {
 extension StoredFileDocument {
     fileprivate init(_ file: StoredFile, _ volume: Volume?, _ users: [VirtualMachine]) {
         self.init(
-            file: file.file, bytes: file.bytes, allocatedBytes: file.allocatedBytes, changedAt: APITime(file.changed),
+            file: file.file, bytes: file.bytes, allocatedBytes: file.allocatedBytes, changedAt: file.changed.map { APITime($0) },
             volume: volume?.name.text)
         machines = users.isEmpty ? nil : users.map(\.name.text).sorted()
         format = file.format?.rawValue

@@ -119,9 +119,13 @@ extension TaskDocument {
         arguments = task.cause.argumentsDocument
         remedy = shown.remedy
         if let job = state.maintenanceJob(task.id) { progress = TaskProgressDocument(job, state) }
-        guard task.state == .running, let placement = task.machine.flatMap({ state.machine($0) })?.placement,
-            placement.order?.task == task.id, !state.directory[placement.server].isHeard
+        guard task.state == .running, let machine = task.machine.flatMap({ state.machine($0) }), let placement = machine.placement,
+            placement.order?.task == task.id
         else { return }
-        progress = TaskProgressDocument(phase: TaskPhase.serverSilent.rawValue, permille: nil, asOf: APITime(state.poolTime))
+        if !state.directory[placement.server].isHeard {
+            progress = TaskProgressDocument(phase: TaskPhase.serverSilent.rawValue, permille: nil, asOf: APITime(state.poolTime))
+        } else if !placement.isStarted, !state.awaitedRepositories(of: machine).isEmpty {
+            progress = TaskProgressDocument(phase: TaskPhase.storageSilent.rawValue, permille: nil, asOf: APITime(state.poolTime))
+        }
     }
 }
