@@ -97,6 +97,12 @@ struct MountTests {
         #expect(SystemFile.names(in: filer.folder.path + "/run/mounts", limit: 9).isEmpty)
     }
 
+    @Test("a closed port is an answer, and an address without a route is none")
+    func probesPort() {
+        #expect(!PortProbe(host: "127.0.0.1", port: "1").isSilent())
+        #expect(PortProbe(host: "224.0.0.1", port: "1").isSilent())
+    }
+
     @Test("a password is in no argument, and its file does not stay")
     func hidesPassword() throws {
         let filer = try StandInFiler()

@@ -136,6 +136,21 @@ struct SANTextTests {
         #expect(MultipathMap.workingPaths(in: status) == ["8:16"])
     }
 
+    @Test("a scan waits for the disk of each LUN, but not for a controller", arguments: ["0", "12"])
+    func waitsForDisks(type: String) throws {
+        let folder = try TemporaryFolder()
+        let unit = folder.path + "/device/target0:0:0/0:0:0:1"
+        var settings = VolumeStorageSettings()
+        settings.system = folder.path
+        let session = ISCSISession(number: 1, target: "", portal: ISCSIPortal("a"), interface: "", isLoggedIn: true, folder: folder.path)
+        try OpenFolder.making(unit, mode: 0o700).write(Array(type.utf8), to: "type")
+
+        #expect(session.lacksDisk(settings) == (type == "0"))
+        for path in [unit + "/block/sda", folder.path + "/block/sda/bdi"] { _ = try OpenFolder.making(path, mode: 0o700) }
+        #expect(!session.lacksDisk(settings))
+        withExtendedLifetime(folder) {}
+    }
+
     @Test("a table joins the parts of a volume in their order")
     func makesTable() {
         #expect(KernelLUNMapper.table(of: [4_096..<5_120, 512..<1_024], on: "254:0") == "0 2 linear 254:0 8\n2 1 linear 254:0 1\n")

@@ -17,7 +17,7 @@ final class CephDriver: StorageDriver {
         let pools: [Pool]
     }
 
-    private static let trialTime = Duration.seconds(25)
+    private static let trialTime = Duration.seconds(90)
 
     private let pool: PoolID
     private let settings: VolumeStorageSettings

@@ -51,8 +51,10 @@ final class ConnectionWorker: Sendable {
     var report: ConnectionReport? {
         let now = state.withLock { $0 }
         guard now.isNamed else { return nil }
+        // The first attempt also loads modules and starts daemons.
+        let limit: Duration = now.report == nil ? settings.connectionTime * 3 : settings.connectionTime
         // A known cause stays during a slow retry, because each change is written to the log.
-        guard now.report?.failure == nil, let since = now.busySince, ContinuousClock.now - since >= settings.connectionTime else {
+        guard now.report?.failure == nil, let since = now.busySince, ContinuousClock.now - since >= limit else {
             return now.report
         }
         return ConnectionReport(location: first.location, failure: .unanswered)

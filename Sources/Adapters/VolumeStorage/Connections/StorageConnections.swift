@@ -5,8 +5,9 @@ import Synchronization
 
 /// The connections of this server to shared storage. Each has a `ConnectionWorker`.
 final class StorageConnections: Sendable {
-    private static let connectSeconds = 60
-    private static let searchTime = Duration.seconds(25)
+    private static let connectSeconds = 160
+    /// Enough for a busy server. Each connector gives up much earlier at an address that does not answer.
+    private static let searchTime = Duration.seconds(160)
 
     private struct State {
         var workers: [String: ConnectionWorker] = [:]

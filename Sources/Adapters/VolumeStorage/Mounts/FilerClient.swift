@@ -8,6 +8,7 @@ import SystemBasics
 struct FilerClient {
     static let versions = ["4.2", "4.1", "3"]
     private static let outputBytes = 256 << 10
+    private static let probePause = Duration.seconds(10)
     /// The programs have one exit status for all faults. These are their words, in lower case.
     private static let causes: [(fault: ConnectionFault, words: [String])] = [
         (.denied, ["denied", "not permitted", "logon_failure", "status_account", "status_password", "key has"]),
@@ -138,9 +139,15 @@ struct FilerClient {
         let path = settings.filerPrograms + program
         guard SystemFile.exists(path) else { throw ConnectionFailure(fault: .clientMissing, detail: debianPackage) }
         var output: [UInt8] = []
+        // A slow filer gets the whole time. But the programs would also wait for minutes at a wrong address.
+        var nextProbe = program == "/bin/umount" ? deadline : ContinuousClock.now + Self.probePause
+        let probe = PortProbe(host: bareHost, port: port ?? (source.kind == .smb ? "445" : "2049"))
         let result = try ChildProgram(path: path, arguments: arguments).run(
             check: { () throws(ConnectionFailure) in
                 guard ContinuousClock.now < deadline else { throw ConnectionFailure.unanswered }
+                guard ContinuousClock.now >= nextProbe else { return }
+                guard !probe.isSilent() else { throw ConnectionFailure.unanswered }
+                nextProbe = ContinuousClock.now + Self.probePause
             },
             onOutput: { (part: UnsafeRawBufferPointer) throws(ConnectionFailure) in
                 if output.count < Self.outputBytes { output.append(contentsOf: part) }

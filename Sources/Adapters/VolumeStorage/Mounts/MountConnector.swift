@@ -4,8 +4,10 @@ import ServerEnvironment
 
 /// Mounts the exports of NFS and the shares of SMB.
 struct MountConnector: StorageConnector {
-    private static let mountTime = Duration.seconds(50)
-    private static let searchTime = Duration.seconds(22)
+    private static let mountTime = Duration.seconds(120)
+    private static let searchTime = Duration.seconds(120)
+    /// A firewall before a filer with NFS 4 often drops this question.
+    private static let listTime = Duration.seconds(15)
     private static let mostOffers = 256
 
     let pool: PoolID
@@ -107,11 +109,11 @@ struct MountConnector: StorageConnector {
     /// Only NFS 3 has a list. NFS 4 has a tree of folders that leads to the exports.
     private func exports(of filer: StorageSource) throws(ConnectionFailure) -> [String] {
         var listed: [String] = []
-        do throws(ConnectionFailure) { listed = try FilerClient(filer, settings, within: Self.searchTime / 3).exports() } catch {
+        do throws(ConnectionFailure) { listed = try FilerClient(filer, settings, within: Self.listTime).exports() } catch {
             // The mount below names the cause.
         }
         guard listed.isEmpty else { return listed }
-        let client = FilerClient(filer, settings, within: Self.searchTime * 2 / 3)
+        let client = FilerClient(filer, settings, within: Self.searchTime)
         let point = try temporaryPoint(for: client)
         defer { client.discardMount(point) }
         try client.mount(at: point, versions: ["4.1"])

@@ -70,13 +70,13 @@ struct ISCSIInitiator: Sendable {
         return Array(Set(sound).sorted().prefix(64))
     }
 
-    /// The server's own settings, with short limits for the first login and with the secret. A later line replaces an earlier one.
+    /// The server's own settings, with a short limit for reaching a portal, and with the secret. A later line replaces an earlier one.
     var configuration: String {
         let own = SystemFile.text("\(settings.sanConfiguration)/iscsi/iscsid.conf") ?? ""
         var lines: [String] = own.split(separator: "\n").map(String.init).filter { !$0.hasPrefix("#") && !$0.contains(".auth.") }
-        lines += ["node.startup = manual", "node.session.initial_login_retry_max = 1", "node.session.reopen_max = 0"]
-        lines.append("discovery.sendtargets.reopen_max = 0")
-        for step in ["login", "auth", "active"] { lines.append("discovery.sendtargets.timeo.\(step)_timeout = 4") }
+        lines += ["node.startup = manual", "node.session.initial_login_retry_max = 3", "node.session.reopen_max = 0"]
+        lines += ["discovery.sendtargets.reopen_max = 0", "discovery.sendtargets.timeo.login_timeout = 4"]
+        for step in ["auth", "active"] { lines.append("discovery.sendtargets.timeo.\(step)_timeout = 15") }
         for key in ["node.session.auth", "discovery.sendtargets.auth"] where !source.user.isEmpty && !source.secret.isEmpty {
             lines += ["\(key).authmethod = CHAP", "\(key).username = \(source.user)", "\(key).password = \(source.secret)"]
         }

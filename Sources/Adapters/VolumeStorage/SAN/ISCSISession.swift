@@ -1,3 +1,4 @@
+import Glibc
 import ServerEnvironment
 
 /// A login at an iSCSI target, as sysfs shows it.
@@ -29,11 +30,28 @@ struct ISCSISession: Sendable {
         user.isEmpty || (SystemFile.line("\(folder)/username") == user && SystemFile.line("\(folder)/password") == secret)
     }
 
-    /// Asks the target for new LUNs.
+    /// Asks the target for new LUNs, and waits up to 30 s for their disks.
     func scan(_ settings: VolumeStorageSettings) {
         guard isLoggedIn, let host = SystemFile.linkTarget(folder)?.split(separator: "/").last(where: { $0.hasPrefix("host") }) else {
             return
         }
         SCSIPath.scan(host: String(host), settings)
+        for _ in 0..<120 {
+            guard lacksDisk(settings) else { return }
+            usleep(250_000)
+        }
+    }
+
+    /// The kernel makes the disks in the background. Before the first one, udev has to load their driver.
+    func lacksDisk(_ settings: VolumeStorageSettings) -> Bool {
+        func names(in path: String) -> [String] { SystemFile.names(in: path, limit: 10_000) }
+        for target in names(in: "\(folder)/device") where target.hasPrefix("target") {
+            let units = "\(folder)/device/\(target)"
+            for unit in names(in: units) where SystemFile.line("\(units)/\(unit)/type") == "0" {
+                guard let block = names(in: "\(units)/\(unit)/block").first else { return true }
+                guard SystemFile.exists("\(settings.system)/block/\(block)/bdi") else { return true }
+            }
+        }
+        return false
     }
 }

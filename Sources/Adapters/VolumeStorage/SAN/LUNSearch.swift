@@ -1,4 +1,3 @@
-import Glibc
 import PoolModel
 
 /// Looks at the LUNs of a source, through sessions that end with the search.
@@ -17,7 +16,7 @@ struct LUNSearch {
         }
         try SANProgram.iscsiadm.require()
         let lock = LockFile(folder: settings.runFolder, name: "iscsi-trial")
-        return try lock.holding(within: .seconds(15), failing: ConnectionFailure.san) { (_) throws(ConnectionFailure) -> [StorageOffer] in
+        return try lock.holding(within: .seconds(90), failing: ConnectionFailure.san) { (_) throws(ConnectionFailure) -> [StorageOffer] in
             try offersOfPortals()
         }
     }
@@ -39,12 +38,7 @@ struct LUNSearch {
             let sessions = initiator.sessions.filter { $0.portal == portal }
             for session in sessions { session.scan(settings) }
             let numbers = sessions.map(\.number)
-            var found: [SCSIPath] = []
-            // The kernel makes the disks in the background.
-            for _ in 0..<6 where found.isEmpty && !sessions.isEmpty {
-                usleep(500_000)
-                found = SCSIPath.all(settings).filter { isWanted($0) && numbers.contains($0.session ?? -1) }
-            }
+            let found = SCSIPath.all(settings).filter { isWanted($0) && numbers.contains($0.session ?? -1) }
             if found.isEmpty, let refusal { throw refusal }
             if found.isEmpty, !source.path.isEmpty { throw ConnectionFailure(fault: .notFound, detail: portal.text) }
             paths += found

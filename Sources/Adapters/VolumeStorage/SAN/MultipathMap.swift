@@ -2,7 +2,7 @@ import Glibc
 import PoolModel
 import ServerEnvironment
 
-/// The multipath device of one LUN. The settings of all other LUNs stay as they are.
+/// The multipath device of one LUN. Only `queue_without_daemon` also applies to other LUNs.
 struct MultipathMap: Sendable {
     let wwid: String
     let settings: VolumeStorageSettings
@@ -15,6 +15,9 @@ struct MultipathMap: Sendable {
     private var configuration: String {
         """
         # Written by ovm. Guests wait for a lost LUN, and get no errors.
+        defaults {
+            queue_without_daemon yes
+        }
         multipaths {
             multipath {
                 wwid \(wwid)
@@ -47,7 +50,7 @@ struct MultipathMap: Sendable {
         if SANProgram.multipathd.run(["reconfigure"]).status != 0, SANProgram.systemctl.run(["start", "multipathd.service"]).status != 0 {
             throw ConnectionFailure(fault: .other, detail: "multipathd does not answer")
         }
-        let end = WorkWatch.now() + Duration.seconds(15)
+        let end = WorkWatch.now() + Duration.seconds(60)
         while !queues {
             guard WorkWatch.now() < end else {
                 throw ConnectionFailure(fault: .other, detail: "multipathd makes no device for the LUN; check its blacklist")

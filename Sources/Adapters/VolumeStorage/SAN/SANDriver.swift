@@ -1,5 +1,4 @@
 import AgentPorts
-import Glibc
 import PoolModel
 import Synchronization
 
@@ -137,8 +136,6 @@ final class SANDriver: StorageDriver {
         let known = sessions().map(\.target)
         let refusal = try initiator.logIn(at: portal, except: known)
         for session in sessions() { session.scan(settings) }
-        // The kernel makes the disks in the background.
-        for _ in 0..<20 where serving().isEmpty && !sessions().isEmpty { usleep(250_000) }
         for session in initiator.sessions where session.portal == portal && !known.contains(session.target) && !isNeeded(session) {
             try initiator.logOut(session)
         }

@@ -32,7 +32,7 @@ struct SANProgram: Sendable {
 
     /// The status is -1 if the program was not started, or was killed.
     @discardableResult
-    func run(_ arguments: [String], input: String = "", within time: Duration = .seconds(20)) -> Answer {
+    func run(_ arguments: [String], input: String = "", within time: Duration = .seconds(90)) -> Answer {
         var output: [UInt8] = []
         let deadline = WorkWatch.now() + time
         let check = { () throws(StorageStop) in

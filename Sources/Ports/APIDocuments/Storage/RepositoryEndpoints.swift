@@ -13,24 +13,24 @@ extension API {
             For managers. Send the `path` of a folder that exists, or the `thinPool` of LVM. A server with the role `utility` then writes \
             an identity to the storage: `task` is the task for this. If the storage already has an identity, the repository uses it. \
             Storage is shared if several servers see the same identity at the same path. A repository of another pool needs `takeOver`, \
-            and that pool then loses it. An administrator can send a `source`. Each server that is up tries it first, for up to 30 s.
+            and that pool then loses it. An administrator can send a `source`. Each server that is up tries it first, for up to 180 s.
             """,
             status: 201, problems: [.notFound, .conflict])
     }
 
     /// The time that a server has to answer a scan or a trial.
-    package static let storageSearchTime = Duration.seconds(30)
+    package static let storageSearchTime = Duration.seconds(180)
 
     package static var scanStorage: Endpoint<StorageSearchRequest, StorageSearchDocument> {
         Endpoint(
             .post, "/v1/storage/scan", for: .administrator, "Lists the exports, shares or LUNs that each server can reach.",
-            "For administrators. It changes nothing, and takes up to 30 s.", kind: .other, problems: [.forbidden])
+            "For administrators. It changes nothing, and takes up to 180 s.", kind: .other, problems: [.forbidden])
     }
 
     package static var tryStorage: Endpoint<StorageSearchRequest, StorageSearchDocument> {
         Endpoint(
             .post, "/v1/storage/trial", for: .administrator, "Tries storage on each server, without adding it.",
-            "For administrators. It changes nothing, and takes up to 30 s.", kind: .other, problems: [.forbidden])
+            "For administrators. It changes nothing, and takes up to 180 s.", kind: .other, problems: [.forbidden])
     }
 
     package static var showRepository: Endpoint<NoBody, RepositoryDocument> {
