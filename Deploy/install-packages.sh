@@ -66,7 +66,7 @@ case $purpose in
   python) packages=(python3 python3-venv) ;;
   # For Tests/System/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
-  browser) packages=(chromium fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
+  browser) packages=(chromium chromium-headless-shell fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
     echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest benchmarks peers chaos python browser" >&2
     exit 2

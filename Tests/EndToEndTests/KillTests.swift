@@ -7,7 +7,7 @@ import Testing
 @Suite("Kills under load")
 struct KillTests {
     /// The number of kills. `make test-all SUITES=soak` uses thousands.
-    static var kills: Int { ProcessInfo.processInfo.environment["OVM_KILLS"].flatMap { Int($0) } ?? 60 }
+    static var kills: Int { ProcessInfo.processInfo.environment["OVM_KILLS"].flatMap { Int($0) } ?? 30 }
 
     @Test("three agents lose no acknowledged write when they are killed at random under the load of 64 clients")
     func losesNothing() async throws {

@@ -2,6 +2,7 @@
 """The command `make test`: builds for debugging, and runs the lint, all Swift tests and all browser tests.
 
     run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
+    run.py --ci           for .ci/run: all suites, then a short check on Xen and the package under systemd
 
 It prints one line for each suite, and each failure in full. The whole output of each suite is in .build/test.
 With OVM=PROGRAM, the end-to-end tests and the browser tests use that program. With NO_SKIPS=1, a skipped test gives exit status 77.
@@ -14,7 +15,7 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from commands import CANNOT_RUN, ROOT, Commands, clock
 
@@ -29,6 +30,16 @@ ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSee
 # Only a command that hangs reaches this limit.
 LIMIT_SECONDS = 3600
 PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")
+# The commands of --ci.
+DEBIAN = "$(. /etc/os-release && echo $VERSION_ID)"
+IMAGES = ["Tests/System/XenLab/build-image.sh", f"Tests/System/Server/images.sh container {DEBIAN}"]
+STATIC_PROGRAM = "mkdir -p .build/ci; OVM_STATIC=1 make --no-print-directory program; strip -o .build/ci/ovm .build/debug/ovm"
+ON_SERVERS = {
+    "xen": "Tests/System/XenLab/check.sh .build/ci/ovm",
+    # The firmware needs a source package and minutes of compiling, and the container starts no UEFI machine.
+    "systemd": f"""FOR_TESTS=1 Deploy/make-packages.sh .build/ci/ovm {DEBIAN} .build/ci/packages
+                   Tests/System/Server/test-systemd.py .build/ci/packages {DEBIAN}""",
+}
 
 
 class Report:
@@ -101,32 +112,41 @@ def end_to_end_commands():
     return [swift_tests(rf"EndToEndTests\.{name}\b") for name in sorted(types)]
 
 
-def run_suites(report, modules, small, browser):
+def run_suites(report, modules, small, browser, is_ci):
     modules = [name for name in modules if report.wants(name)]
     needs_pages = any(map(report.wants, ["browser", "web-types", "WebPagesTests", "APIServerTests", "EndToEndTests"]))
     if not report.run("packages", f"make --no-print-directory {'test-tools' if needs_pages else 'deps'}"):
         return
-    if (modules or report.wants("browser")) and not report.run("build", "make --no-print-directory program"):
-        return
     cores = len(os.sched_getaffinity(0))
     with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(cores) as waiting:
+        # The modules of Core are compiled one after the other. These commands use the core that is idle then.
+        runs = [computing.submit(report.run, "images", *IMAGES, is_computing=True)] if is_ci else []
+        beside = [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
+        if (modules or report.wants("browser")) and not report.run("build", "make --no-print-directory program"):
+            computing.shutdown(cancel_futures=True)
+            return
         # The browser needs only the program, so it runs while the tests are compiled.
-        runs = [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
+        runs += [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
         if modules and report.run("build-tests", "make --no-print-directory test-program", is_computing=True):
             for name in COMPUTING:
                 if name in modules:
-                    runs.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
+                    beside.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
             if "EndToEndTests" in modules:
                 runs.append(waiting.submit(report.run, "EndToEndTests", *end_to_end_commands(), at_once=cores + 1, has_tests=True))
             for name in modules:
                 if name not in [*COMPUTING, "EndToEndTests"]:
                     runs.append(waiting.submit(report.run, name, swift_tests(rf"{name}\."), has_tests=True))
-        runs += [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
-        for run in runs:
+        wait(runs)
+        # No test uses the program any more, so it can be linked again. The tests that only compute go on beside Xen.
+        if is_ci and not report.failed and report.run("static-program", STATIC_PROGRAM):
+            runs += [waiting.submit(report.run, name, command) for name, command in ON_SERVERS.items()]
+        for run in runs + beside:
             run.result()
 
 
-def main(wanted):
+def main(arguments):
+    is_ci = arguments == ["--ci"]
+    wanted = [] if is_ci else arguments
     modules = sorted(folder.name for folder in (ROOT / "Tests").glob("*Tests"))
     small = {
         "lint": "swift format lint --strict -r Sources Tests Package.swift",
@@ -157,7 +177,7 @@ def main(wanted):
     os.environ["NO_COLOR"] = "1"
     began = time.monotonic()
     report = Report(wanted)
-    run_suites(report, modules, small, browser)
+    run_suites(report, modules, small, browser, is_ci)
 
     if report.commands.is_stopped:
         sys.exit("The tests were interrupted.")
@@ -167,7 +187,8 @@ def main(wanted):
     if report.failed:
         # After a failed build, the suites that need it have not run either.
         again = " ".join(report.failed if set(report.failed) <= set(names) else wanted)
-        sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: make test SUITES='{again}'")
+        repeat = ".ci/run" if is_ci and not again else f"make test SUITES='{again}'"
+        sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: {repeat}")
     print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
     if report.skipped and os.environ.get("NO_SKIPS"):
         sys.exit(CANNOT_RUN)

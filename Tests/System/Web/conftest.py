@@ -93,9 +93,9 @@ class ImaginedPool:
         self.process.wait()
 
 
-def launch(playwright, *options):
+def launch(playwright, *options, program="/usr/bin/chromium"):
     # The pool has its own certificate authority. The option is for the worker too, which the contexts of Playwright do not reach.
-    return playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium"), headless=True,
+    return playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM", program), headless=True,
                                       args=options or ["--no-sandbox", "--ignore-certificate-errors"])
 
 
@@ -123,7 +123,8 @@ def playwright():
 
 @pytest.fixture(scope="session")
 def browser(playwright):
-    found = launch(playwright)
+    # The same engine without the window around the page. The full program needs seconds to build a window for each context.
+    found = launch(playwright, program="/usr/bin/chromium-headless-shell")
     yield found
     found.close()
 
