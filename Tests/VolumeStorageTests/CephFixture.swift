@@ -9,6 +9,8 @@ import SystemBasics
 /// The real cluster that all tests of this process share. It ends with the process, which has the other end of its standard input.
 struct TinyCeph: Sendable {
     static let shared = Task { try await StorageThreads().run { (_) throws(StorageStop) in try TinyCeph.start() } }
+    /// The cluster starts with these pools, because each start of `ceph` is slow.
+    private static let sparePools = Mutex<[String]>((1...16).map { "spare\($0)" })
 
     let folder: String
     let monitor: String
@@ -21,9 +23,9 @@ struct TinyCeph: Sendable {
         guard mkfifo(folder + "/input", 0o600) == 0, open(folder + "/input", O_RDWR | O_CLOEXEC) >= 0 else {
             throw .system("create a pipe", errno)
         }
-        let command = #"CEPH_WATCH_INPUT=1 "$0" "$1" "$2" < "$2/input" &> "$2/output" & "#
+        let command = #"CEPH_WATCH_INPUT=1 "$0" "$@" < "$2/input" &> "$2/output" & "#
         let wait = #"until [ -e "$2/ready" ]; do kill -0 $! || { echo "$0 has failed" >&2; exit 1; }; sleep 0.2; done"#
-        try run("/bin/bash", ["-c", command + wait, script, monitor, folder])
+        try run("/bin/bash", ["-c", command + wait, script, monitor, folder] + sparePools.withLock { $0 })
         return TinyCeph(folder: folder, monitor: monitor)
     }
 
@@ -35,6 +37,13 @@ struct TinyCeph: Sendable {
 
     func administer(_ program: String, _ arguments: [String]) throws(StorageStop) {
         try Self.run("/usr/bin/\(program)", ["--conf", "\(folder)/ceph.conf"] + arguments)
+    }
+
+    func emptyPool() throws(StorageStop) -> String {
+        if let pool = Self.sparePools.withLock({ $0.popLast() }) { return pool }
+        let pool = "pool\(UInt32.random(in: .min ... .max))"
+        try administer("ceph", ["osd", "pool", "create", pool, "1"])
+        return pool
     }
 
     func line(_ file: String) -> String { (read("\(folder)/\(file)") ?? "").trimmingCharacters(in: .newlines) }
@@ -50,8 +59,7 @@ final class CephFixture: EngineFixture, Sendable {
 
     init() async throws {
         let cluster = try await TinyCeph.shared.value
-        let pool = "pool\(UInt32.random(in: .min ... .max))"
-        try await StorageThreads().run { (_) throws(StorageStop) in try cluster.administer("ceph", ["osd", "pool", "create", pool, "1"]) }
+        let pool = try await StorageThreads().run { (_) throws(StorageStop) -> String in try cluster.emptyPool() }
         folder = try TemporaryFolder()
         self.cluster = cluster
         source = StorageSource(kind: .ceph, hosts: [cluster.monitor], path: pool, user: "ovm", secret: cluster.line("ovm.key"))

@@ -95,12 +95,34 @@ struct CephTests {
         try send(3, at: 2 * piece, to: path)
         try world.first.moments.tidy(world.first.engine(for: world.fixture.place))
         let laterPieces = try backup.update(from: daily.images[0])
-        await daily.end(.release)
+        await daily.end(.keepAsBase)
+        // The writer is on another server, so the first base stays.
+        let engine = try #require(world.first.engine(for: world.fixture.place) as? CephEngine)
+        let makers = try engine.connection.client().images.snapshots(of: "web").compactMap { CephSnapshotName(text: $0)?.server }
+        #expect(makers == ["1"])
 
         let isEqual = backup.equals(expected)
         #expect(firstPieces == [0, 2])
         #expect(laterPieces == [2])
         #expect(isEqual)
+    }
+
+    @Test("a clone needs no device, and the device of a volume goes after another server has deleted it")
+    func leavesNoDevice() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let engine = try #require(world.second.engine(for: world.fixture.place) as? CephEngine)
+        let isCloned = try engine.cloneDraft("copy", as: attempt(3), of: world.web)
+        let afterClone = try engine.activeFiles()
+        try engine.activate("web", for: .read)
+
+        _ = await world.first.perform(.delete(world.web), as: attempt(4), progress: { _ in })
+        try engine.connection.tendBin()
+
+        let afterDeletion = try engine.activeFiles()
+        #expect(isCloned)
+        #expect(afterClone.isEmpty)
+        #expect(afterDeletion.isEmpty)
     }
 
     @Test("a trial names the location and the caveats, a wrong key and a wrong pool")

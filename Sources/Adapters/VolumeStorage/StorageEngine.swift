@@ -97,6 +97,12 @@ protocol StorageEngine: Sendable {
     /// Gives a volume its device at its path, with its present size. `open` and the drafts do that by themselves.
     func activate(_ file: String, for use: VolumeUse) throws(StorageStop)
 
+    /// `requireNotOutdated` and `activate` in one call, for storage with slow questions.
+    func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop)
+
+    /// `requireSound` and a shared draft in one call, without any device. Returns false if the engine has no such shortcut.
+    func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool
+
     /// Removes the device of a volume or a draft. It may be missing. A device that is open stays.
     func deactivate(_ file: String) throws(StorageStop)
 
@@ -129,6 +135,13 @@ extension StorageEngine {
     func activate(_ file: String, for use: VolumeUse) throws(StorageStop) {}
     func deactivate(_ file: String) throws(StorageStop) {}
     func activeFiles() throws(StorageStop) -> [String] { [] }
+    func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool { false }
+
+    func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop) {
+        try requireNotOutdated(volume, of: pool)
+        try stop.check()
+        try activate(volume.file, for: use)
+    }
 
     func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool { try delete(volume, as: attempt) }
 
@@ -174,14 +187,22 @@ enum UploadStart: Sendable {
 extension StorageEngine {
     /// Refuses a file that this pool has made for another volume. It has come back with a backup, and may have the data of somebody else.
     func requireNotOutdated(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
-        guard let note = try note(of: volume.file), note.pool == pool.description, !note.names(volume.label, of: pool) else { return }
+        try requireNotOutdated(volume, of: pool, note: note(of: volume.file))
+    }
+
+    func requireNotOutdated(_ volume: VolumePlace, of pool: PoolID, note: VolumeNote?) throws(StorageStop) {
+        guard let note, note.pool == pool.description, !note.names(volume.label, of: pool) else { return }
         throw .other("\(volume.path) is the file of an earlier disk with the same name. Check the repository (`ovm storage check`).")
     }
 
     /// Checks a disk before it is copied. A copy of a file that was cut short would have zeros instead of the lost data.
     func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
         try requireNotOutdated(volume, of: pool)
-        guard volume.size > .zero, case let bytes = try open(volume.file).length(), bytes <= volume.size.bytes - (1 << 20) else { return }
+        if volume.size > .zero { try requireWhole(volume, bytes: open(volume.file).length()) }
+    }
+
+    func requireWhole(_ volume: VolumePlace, bytes: Int64) throws(StorageStop) {
+        guard bytes <= volume.size.bytes - (1 << 20) else { return }
         throw .other(
             """
             \(volume.path) has lost data: it has \(Mebibytes(wholeIn: bytes)) of its \(volume.size). Check the repository \

@@ -180,6 +180,7 @@ extension VolumeStorage {
         let sibling = original.repository == repository ? original.file : nil
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
+                if sibling != nil, try work.engine.cloneDraft(work.file, as: work.attempt, of: original) { return }
                 try source.requireSound(original, of: self.pool)
                 let bytes = sibling == nil ? size.bytes(holding: try source.open(original.file).length()) : size.bytes
                 let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: bytes, sharing: sibling)

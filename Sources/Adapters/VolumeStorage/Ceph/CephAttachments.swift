@@ -57,6 +57,19 @@ final class CephAttachments: Sendable {
         }
     }
 
+    /// Removes the devices of the images with these ids, unless they are open.
+    func detach(images: Set<String>) throws(StorageStop) {
+        try changing.withLock { (_) throws(StorageStop) in
+            for device in try devices.list() where images.contains(device.image) { _ = try remove(device) }
+        }
+    }
+
+    /// Must end before the guest goes on. A device can miss Ceph's own notice, and its writes would then change the snapshot too.
+    func announceSnapshot(of name: String) throws(StorageStop) {
+        guard let present = try device(name), !devices.refresh(present, bytes: nil) else { return }
+        try detach(name, isRequired: true)
+    }
+
     /// udev opens a device for a moment after each writer.
     private func requireRemoval(of device: CephDevice) throws(StorageStop) {
         for _ in 0..<100 {

@@ -23,17 +23,19 @@ struct CephBin {
         return table.compactMapValues { SmallDocument.decode(Record.self, $0) }
     }
 
-    func entries() throws(StorageStop) -> [BinEntry] {
+    func entries() throws(StorageStop) -> [BinEntry] { Array(try entriesByImage().values) }
+
+    /// The keys are the ids of the images.
+    func entriesByImage() throws(StorageStop) -> [String: BinEntry] {
         let all = try records()
-        if all.isEmpty { return [] }
+        if all.isEmpty { return [:] }
         let names = Set(try client.images.names())
-        var entries: [BinEntry] = []
+        var entries: [String: BinEntry] = [:]
         for (entry, record) in all where names.contains(Self.prefix + entry) && CephImages.sizes.contains(record.bytes) {
             guard let label = record.note.label else { continue }
-            entries.append(
-                BinEntry(
-                    entry: entry, label: label, bytes: record.bytes, allocatedBytes: max(0, min(record.bytes, record.allocatedBytes)),
-                    deleted: PoolTime(ofFile: record.deleted)))
+            entries[record.image] = BinEntry(
+                entry: entry, label: label, bytes: record.bytes, allocatedBytes: max(0, min(record.bytes, record.allocatedBytes)),
+                deleted: PoolTime(ofFile: record.deleted))
         }
         return entries
     }

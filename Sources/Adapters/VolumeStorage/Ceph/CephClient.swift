@@ -38,7 +38,7 @@ struct CephClient: Sendable {
     func object(_ name: String) -> CephObject { CephObject(client: self, name: name) }
 
     func run(
-        _ program: Program, _ arguments: [String], input: [UInt8] = [], within time: Duration = .seconds(120), stop: StopSign = StopSign()
+        _ program: Program, _ arguments: [String], input: [UInt8] = [], within time: Duration = .seconds(300), stop: StopSign = StopSign()
     ) -> CephAnswer {
         // The settings of the monitors would cost a second login, which hides the reason of its failure.
         let options: [String] = program == .ceph ? [] : ["--no-mon-config"]

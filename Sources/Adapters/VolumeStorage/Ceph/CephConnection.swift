@@ -12,7 +12,13 @@ final class CephConnection: Sendable {
         var space: CephSpace?
         var nextCheck = MonotonicInstant.zero
         var failure: ConnectionFailure?
-        var binned: (size: Mebibytes, time: MonotonicInstant)?
+        /// The time between two questions. It grows on a slow server, so that they take about 1 % of its time.
+        var pause = Duration.seconds(60)
+        var isTending = false
+        var binned = Mebibytes.zero
+        var nextBin = MonotonicInstant.zero
+        var names: Set<String> = []
+        var nextNames = MonotonicInstant.zero
         var slots: String?
         /// The beginning of a read of the mark that has not ended.
         var waitingSince: MonotonicInstant?
@@ -62,25 +68,44 @@ final class CephConnection: Sendable {
         return client
     }
 
-    /// Asks the monitors once a minute, and more often after a failure.
+    /// Waits for the monitors only with a new login or after a failure. A slow program must not look like storage that hangs.
     func check() throws(ConnectionFailure) {
         let known = memory.withLock { $0 }
         if let since = known.waitingSince, WorkWatch.now() - since >= settings.silenceTime { throw ConnectionFailure(fault: .unreachable) }
-        if WorkWatch.now() >= known.nextCheck {
+        let now = WorkWatch.now()
+        if let failure = known.failure, now < known.nextCheck { throw failure }
+        if known.failure != nil || known.nextCheck == .zero {
             _ = try measure()
-        } else if let failure = known.failure {
-            throw failure
+        } else if now >= min(known.nextCheck, known.nextBin) {
+            memory.withLock { memory in
+                if !memory.isTending { memory.isTending = SystemThread.start(name: "ovm.ceph") { self.tend() } }
+            }
         }
+    }
+
+    /// The next `check` reports a failure of the monitors. The bin keeps its former figure.
+    private func tend() {
+        defer { memory.withLock { $0.isTending = false } }
+        let known = memory.withLock { $0 }
+        if WorkWatch.now() >= known.nextCheck {
+            do throws(ConnectionFailure) { _ = try measure() } catch { return }
+        }
+        guard WorkWatch.now() >= known.nextBin else { return }
+        do throws(StorageStop) { try tendBin() } catch { return }
     }
 
     private func measure() throws(ConnectionFailure) -> CephSpace {
         let former = memory.withLock { $0.space }
+        let start = WorkWatch.now()
         do throws(ConnectionFailure) {
             let space = try CephSpace.measure(logIn(), after: former)
+            let spent: Duration = WorkWatch.now() - start
+            let pause = min(max(spent * 100, Duration.seconds(60)), Duration.seconds(600))
             memory.withLock { memory in
                 memory.space = space
                 memory.failure = nil
-                memory.nextCheck = WorkWatch.now() + .seconds(60)
+                memory.pause = pause
+                memory.nextCheck = WorkWatch.now() + pause
             }
             return space
         } catch {
@@ -99,20 +124,35 @@ final class CephConnection: Sendable {
         do throws(ConnectionFailure) { return try measure() } catch { throw unconnected }
     }
 
-    /// The size of the bin. A failure keeps the former figure, because guests need only the kernel.
-    func binned() -> Mebibytes {
-        let now = WorkWatch.now()
-        let known = memory.withLock { $0.binned }
-        if let known, now - known.time < .seconds(300) { return known.size }
-        var size = known?.size ?? Mebibytes.zero
-        let listing = Result { () throws(StorageStop) in try CephBin(client: client()).entries().size }
-        if case .success(let found) = listing { size = found }
-        let figure = (size: size, time: now)
-        memory.withLock { $0.binned = figure }
-        return size
+    func binned() -> Mebibytes { memory.withLock { $0.binned } }
+
+    /// Measures the bin, and removes the devices of its images. The kernel does not learn that another server has deleted a volume.
+    func tendBin() throws(StorageStop) {
+        memory.withLock { $0.nextBin = WorkWatch.now() + $0.pause * 5 }
+        let entries = try CephBin(client: client()).entriesByImage()
+        let size = Array(entries.values).size
+        memory.withLock { $0.binned = size }
+        try attachments.detach(images: Set(entries.keys))
     }
 
-    func noteChangedBin() { memory.withLock { $0.binned = nil } }
+    func noteChangedBin() {
+        memory.withLock { memory in
+            memory.nextBin = .zero
+            memory.nextNames = .zero
+        }
+    }
+
+    /// The names of the images. Each list of disks in the API asks, so a recent answer will do if it has all of `files`.
+    func names(expecting files: [String], _ client: CephClient) throws(StorageStop) -> Set<String> {
+        let known = memory.withLock { $0 }
+        if files.isEmpty || (WorkWatch.now() < known.nextNames && known.names.isSuperset(of: files)) { return known.names }
+        let names = Set(try client.images.names())
+        memory.withLock { memory in
+            memory.names = names
+            memory.nextNames = WorkWatch.now() + memory.pause
+        }
+        return names
+    }
 
     /// Attaches the volume of the slots, and returns its path and its mark. Nil if the pool has no such image.
     func slots() throws(StorageStop) -> (path: String, mark: [UInt8])? {

@@ -25,10 +25,10 @@ protocol CephDevices: Sendable {
     /// - Returns: false if the device is open.
     func detach(_ device: CephDevice) throws(StorageStop) -> Bool
 
-    /// Gives the device the size of its image.
+    /// Gives the device the size and the snapshots of its image.
     ///
     /// - Returns: false if it must be replaced, for example because Ceph has blocklisted it.
-    func refresh(_ device: CephDevice, bytes: Int64) -> Bool
+    func refresh(_ device: CephDevice, bytes: Int64?) -> Bool
 }
 
 /// The kernel's devices. `rbd map` would need the keyring, which the agent's unit forbids.
@@ -80,7 +80,7 @@ struct KernelCephDevices: CephDevices {
         return true
     }
 
-    func refresh(_ device: CephDevice, bytes: Int64) -> Bool { send("1", to: "devices/\(number(of: device))/refresh") == 0 }
+    func refresh(_ device: CephDevice, bytes: Int64?) -> Bool { send("1", to: "devices/\(number(of: device))/refresh") == 0 }
 
     private func number(of device: CephDevice) -> String { String(device.path.dropFirst(Self.prefix.count)) }
 

@@ -40,7 +40,7 @@ struct CephEngine: StorageEngine {
         return try connection.client()
     }
 
-    /// The kernel follows a resize by itself, and the device of a deleted image never shows another one.
+    /// The kernel follows a resize by itself, and `CephConnection.tendBin` removes the devices of deleted volumes.
     func look() throws(StorageStop) -> RepositorySighting? {
         guard try ownSlots() != nil else { return nil }
         let space = try connection.space()
@@ -92,8 +92,7 @@ struct CephEngine: StorageEngine {
     }
 
     private func markSlots(_ identity: UniqueIdentifier) throws(StorageStop) {
-        // All servers write to this image, so it has no exclusive lock.
-        try connection.client().images.create(SlotVolume.name, bytes: SlotVolume.bytes, features: "layering", allowing: EEXIST)
+        try connection.client().images.create(SlotVolume.name, bytes: SlotVolume.bytes, allowing: EEXIST)
         guard let slots = try connection.slots() else { throw lost }
         try SlotVolumeFile.writeMark(at: slots.path, repository: identity, pool: owner)
     }
@@ -154,21 +153,29 @@ struct CephEngine: StorageEngine {
     func makeDraft(_ file: String, as attempt: StorageAttempt, bytes: Int64, sharing original: String?) throws(StorageStop) -> VolumeDraft {
         let client = try checkedClient(for: original ?? file)
         let draft = DraftName(file, attempt)
-        let image: CephImages.Image
         if let original {
             try fix(original, for: draft, client)
-            image = try makeClone(draft, client)
+            try makeClone(draft, of: client.images.require(original), client)
         } else {
             // The kernel would hide a part of a sector.
             try client.images.create(draft.text, bytes: (min(max(1, bytes), 1 << 60) + 511) / 512 * 512)
-            image = try client.images.require(draft.text)
         }
-        let device = try attachments.attach(draft.text, image, client)
+        let device = try attachments.attach(draft.text, client.images.require(draft.text), client)
         return VolumeDraft(file: try OpenFile.device(at: attachments.path(of: device), writable: true), isShared: original != nil)
     }
 
     func draftPath(_ file: String, as attempt: StorageAttempt, bytes: Int64) throws(StorageStop) -> String {
         try makeDraft(file, as: attempt, bytes: bytes, sharing: nil).file.path
+    }
+
+    func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool {
+        let client = try checkedClient(for: original.file)
+        let image = try client.images.require(original.file)
+        try requireNotOutdated(original, of: owner, note: readNote(image, client))
+        try requireWhole(original, bytes: image.size)
+        try fix(original.file, for: DraftName(file, attempt), client)
+        try makeClone(DraftName(file, attempt), of: image, client)
+        return true
     }
 
     func beginClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
@@ -177,29 +184,29 @@ struct CephEngine: StorageEngine {
     }
 
     func finishClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) {
-        _ = try makeClone(DraftName(clone.place.file, attempt), connection.client())
+        let client = try connection.client()
+        try makeClone(DraftName(clone.place.file, attempt), of: client.images.require(clone.original.file), client)
     }
 
     private func fix(_ original: String, for draft: DraftName, _ client: CephClient) throws(StorageStop) {
         let snapshot = "\(original)@\(CephSnapshotName(.clone, on: settings.server).text)"
         connection.clones.withLock { $0[draft] = snapshot }
         try client.images.takeSnapshot(snapshot)
+        try attachments.announceSnapshot(of: original)
     }
 
-    private func makeClone(_ draft: DraftName, _ client: CephClient) throws(StorageStop) -> CephImages.Image {
+    private func makeClone(_ draft: DraftName, of original: CephImages.Image, _ client: CephClient) throws(StorageStop) {
         guard let snapshot = connection.clones.withLock({ $0[draft] }) else { throw .cancelled }
         try client.images.clone(snapshot, as: draft.text)
         try client.images.removeSnapshot(snapshot)
         connection.clones.withLock { $0[draft] = nil }
-        let image = try client.images.require(draft.text)
-        let ancestors = try client.images.ancestors(of: image)
+        let ancestors = try client.images.ancestors(of: original) + 1
         if ancestors > Self.mostAncestors {
-            try requireSpace(for: image.size)
+            try requireSpace(for: original.size)
             try client.images.flatten(draft.text, within: CephClient.longTime)
         } else if ancestors > Self.usualAncestors {
-            try client.object(deepName).set(image.id, to: [])
+            try client.object(deepName).set(client.images.require(draft.text).id, to: [])
         }
-        return image
     }
 
     func publish(
@@ -228,11 +235,22 @@ struct CephEngine: StorageEngine {
 
     func activate(_ file: String, for use: VolumeUse) throws(StorageStop) { _ = try attach(file, for: use) }
 
+    func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop) {
+        let client = try checkedClient(for: volume.file)
+        let image = try client.images.require(volume.file)
+        try requireNotOutdated(volume, of: pool, note: readNote(image, client))
+        try stop.check()
+        _ = try attach(volume.file, image, for: use, client)
+    }
+
     func open(_ file: String) throws(StorageStop) -> OpenFile { try OpenFile.device(at: attach(file, for: .read), writable: false) }
 
     private func attach(_ file: String, for use: VolumeUse) throws(StorageStop) -> String {
         let client = try checkedClient(for: file)
-        let image = try client.images.require(file)
+        return try attach(file, client.images.require(file), for: use, client)
+    }
+
+    private func attach(_ file: String, _ image: CephImages.Image, for use: VolumeUse, _ client: CephClient) throws(StorageStop) -> String {
         let writers = CephWriters(of: image.id, client)
         if use == .start {
             let barred = try writers.bar(except: attachments.device(file))
@@ -304,7 +322,9 @@ struct CephEngine: StorageEngine {
 
     func text(of file: String, limit: Int) throws(StorageStop) -> [UInt8]? { nil }
 
-    func missing(among files: [String]) throws(StorageStop) -> Set<String> { Set(files).subtracting(try checkedClient().images.names()) }
+    func missing(among files: [String]) throws(StorageStop) -> Set<String> {
+        Set(files).subtracting(try connection.names(expecting: files.filter { CephLogin.isWord($0) }, checkedClient()))
+    }
 
     func descriptions() throws(StorageStop) -> [String: String] {
         try checkedClient().object(Self.descriptionsName).table().mapValues { String(decoding: $0, as: UTF8.self) }
@@ -361,7 +381,7 @@ struct CephEngine: StorageEngine {
         guard try bin().contains(where: { $0.entry == entry }) else { throw .notInBin }
         let client = try connection.client()
         try fix(CephBin.prefix + entry, for: DraftName(file, attempt), client)
-        _ = try makeClone(DraftName(file, attempt), client)
+        try makeClone(DraftName(file, attempt), of: client.images.require(CephBin.prefix + entry), client)
     }
 
     func purge(_ entry: String) throws(StorageStop) {

@@ -49,8 +49,8 @@ struct CephImages {
         let length: Int64
     }
 
-    /// The kernel of Debian 12 has all of these.
-    static let features = "layering,exclusive-lock,object-map,fast-diff,deep-flatten"
+    /// No `exclusive-lock`: Ceph would blocklist a holder that is silent for 30 s, and its guest would get I/O errors.
+    static let features = "layering,deep-flatten"
     static let sizes: Range<Int64> = 0..<(1 << 56)
 
     let client: CephClient
@@ -100,8 +100,8 @@ struct CephImages {
         return try answer.decode(Usage.self, to: "measure \(path(name))").images.map(\.used_size).max() ?? 0
     }
 
-    func create(_ name: String, bytes: Int64, features: String = CephImages.features, allowing harmless: Int32 = 0) throws(StorageStop) {
-        let answer = client.run(.rbd, ["create", "--size", "\(bytes)B", "--image-feature", features, path(name)])
+    func create(_ name: String, bytes: Int64, allowing harmless: Int32 = 0) throws(StorageStop) {
+        let answer = client.run(.rbd, ["create", "--size", "\(bytes)B", "--image-feature", Self.features, path(name)])
         try answer.require(to: "create \(path(name))", allowing: harmless)
     }
 
@@ -146,7 +146,9 @@ struct CephImages {
     }
 
     func takeSnapshot(_ snapshot: String) throws(StorageStop) {
-        try client.run(.rbd, ["snap", "create", "--no-progress", path(snapshot)]).require(to: "take the snapshot \(path(snapshot))")
+        // The guest is suspended already, and must not wait for the idle device of a lost server.
+        let answer = client.run(.rbd, ["snap", "create", "--no-progress", "--skip-quiesce", path(snapshot)])
+        try answer.require(to: "take the snapshot \(path(snapshot))")
     }
 
     func renameSnapshot(_ snapshot: String, to other: String) throws(StorageStop) {

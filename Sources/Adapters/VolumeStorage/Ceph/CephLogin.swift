@@ -45,7 +45,7 @@ struct CephLogin: Sendable {
             admin_socket =
             log_to_stderr = false
             err_to_stderr = false
-            client_mount_timeout = 10
+            client_mount_timeout = 20
             rbd_default_clone_format = 2
             rbd_move_parent_to_trash_on_remove = true
 

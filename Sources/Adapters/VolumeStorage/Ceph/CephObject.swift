@@ -6,7 +6,7 @@ struct CephObject {
     let client: CephClient
     let name: String
 
-    func run(_ command: String, _ arguments: [String] = [], input: [UInt8] = [], within time: Duration = .seconds(120)) -> CephAnswer {
+    func run(_ command: String, _ arguments: [String] = [], input: [UInt8] = [], within time: Duration = .seconds(300)) -> CephAnswer {
         client.run(.rados, ["--pool", client.login.pool, command, name] + arguments, input: input, within: time)
     }
 

@@ -49,6 +49,8 @@ final class CephSnapshot: StillDisk {
     private let client: CephClient
     private let attachments: CephAttachments
     private let attachedPath = Mutex("")
+    /// A writer on another server may not know the snapshot, and may still change it. The next comparison would miss that.
+    private let isFitAsBase = Mutex(false)
 
     init(of file: String, name: CephSnapshotName, _ client: CephClient, _ attachments: CephAttachments) throws(StorageStop) {
         image = try client.images.require(file)
@@ -63,11 +65,16 @@ final class CephSnapshot: StillDisk {
     var dependsOnPlacement: Bool { false }
     var layout: OpenFile? { nil }
 
-    func take() throws(StorageStop) { try client.images.takeSnapshot(snapshot) }
+    func take() throws(StorageStop) {
+        try client.images.takeSnapshot(snapshot)
+        try attachments.announceSnapshot(of: file)
+    }
 
     func finish() throws(StorageStop) {
         let path = attachments.path(of: try attachments.attach(snapshot, image, client))
         attachedPath.withLock { $0 = path }
+        let others = try CephWriters(of: image.id, client).others(than: attachments.device(file))
+        isFitAsBase.withLock { $0 = others.isEmpty }
     }
 
     func survey(bytes: Int64, comparing: Bool, _ stop: StopSign) throws(StorageStop) -> PieceSurvey {
@@ -94,6 +101,7 @@ final class CephSnapshot: StillDisk {
     }
 
     func keep(_ stamps: [Int64], bytes: Int64) throws(StorageStop) {
+        guard isFitAsBase.withLock({ $0 }) else { return }
         var base = name
         base.purpose = .base
         try discardBase()

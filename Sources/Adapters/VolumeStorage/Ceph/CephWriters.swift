@@ -18,14 +18,18 @@ struct CephWriters {
         if Self.isAddress(device.address) { try record.remove(device.address) }
     }
 
+    func others(than own: CephDevice?) throws(StorageStop) -> [String] {
+        try record.table().keys.filter { $0 != own?.address && Self.isAddress($0) }
+    }
+
     /// Puts the other writers on Ceph's blocklist, and returns their addresses.
     func bar(except own: CephDevice?) throws(StorageStop) -> [String] {
-        let others = try record.table().keys.filter { $0 != own?.address && Self.isAddress($0) }
-        for address in others {
+        let addresses = try others(than: own)
+        for address in addresses {
             let answer = record.client.run(.ceph, ["osd", "blocklist", "add", address, Self.barredSeconds])
             try answer.require(to: "blocklist the disk's former writer \(address)")
         }
-        return others
+        return addresses
     }
 
     func forget(_ barred: [String]) throws(StorageStop) {

@@ -72,10 +72,11 @@ struct SimulatedCephDevices: CephDevices {
         return true
     }
 
-    func refresh(_ device: CephDevice, bytes: Int64) -> Bool {
+    func refresh(_ device: CephDevice, bytes: Int64?) -> Bool {
         do throws(StorageStop) {
             let file = try OpenFile.device(at: device.path, writable: false)
             _ = try file.read(limit: 512)
+            guard let bytes else { return true }
             return try file.length() == bytes
         } catch { return false }
     }

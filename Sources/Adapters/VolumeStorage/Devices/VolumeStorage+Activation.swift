@@ -10,9 +10,7 @@ extension VolumeStorage {
         // Without a time limit: after a failure the machine starts elsewhere, and a late call would bar that server.
         do throws(StorageStop) {
             try await active.threads(of: volume.repository).run { (stop) throws(StorageStop) in
-                try engine.requireNotOutdated(volume, of: self.pool)
-                try stop.check()
-                try engine.activate(volume.file, for: use)
+                try engine.admit(volume, of: self.pool, for: use, stop)
             }
         } catch { throw error.failure }
     }

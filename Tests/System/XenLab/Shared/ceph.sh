@@ -60,7 +60,7 @@ storage_refusals() {
 
 part_late() {
   victim=$(place one)
-  # The guest does not write between the snapshot and the cut. So nobody holds Ceph's lock, and Ceph itself blocklists nobody.
+  # The image has no lock, so Ceph itself blocklists nobody.
   needs "a write waits after a snapshot" '
     writes
     device=$(in_dom0 -$victim "basename \$(readlink -f $(path_of one))")
