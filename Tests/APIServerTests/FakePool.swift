@@ -16,6 +16,7 @@ actor FakePool: PoolGateway {
     private var linearizableRefusal: String?
     private var staleAge: Duration?
     private var staleState: PoolState?
+    private var answerer = ServerID(1)
     private var hasMaster = true
     private var isStopping = false
     private var isMasterSilent = false
@@ -26,6 +27,8 @@ actor FakePool: PoolGateway {
     private var progress: [TaskProgress] = []
     /// The number of requests for the tasks' progress.
     private(set) var progressReads = 0
+
+    func answer(as server: ServerID) { answerer = server }
 
     func report(_ progress: [TaskProgress]) { self.progress = progress }
 
@@ -81,7 +84,7 @@ actor FakePool: PoolGateway {
 
     func context() -> AnswerContext {
         AnswerContext(
-            answeredBy: ServerID(1),
+            answeredBy: answerer,
             mastership: MastershipStatus(isMaster: hasMaster, master: hasMaster ? ServerID(1) : nil, term: Term(7)),
             index: state.appliedIndex, age: nil)
     }

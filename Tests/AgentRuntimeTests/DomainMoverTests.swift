@@ -168,6 +168,20 @@ struct DomainMoverTests {
         await DomainMover(hypervisor: hypervisor, transfers: ways).perform(operation, progress: { _ in }, cancellation: cancellation)
     }
 
+    @Test("a cancellation ends the wait for the device of a disk")
+    func cancelsActivation() async throws {
+        let scene = try LUNScene()
+        let operation = DomainOperation.receiveDomain(try scene.startMachine(), try Self.transfer())
+        scene.facts.withLock { $0.hangs = true }
+        let disks = DiskGuard(server: LUNScene.server, pool: scene, volumes: scene)
+        let mover = DomainMover(hypervisor: MovingHypervisor(), transfers: FakeWays(), diskGuard: disks)
+
+        let result = await mover.perform(operation, progress: { _ in }, cancellation: AsyncStream { $0.finish() })
+
+        #expect(result == .failed(cause: "cancelled"))
+        #expect(scene.uses == [VolumeUse.migrationTarget])
+    }
+
     @Test("a send opens the stream, and is done when the other end has confirmed all bytes")
     func sends() async throws {
         let (hypervisor, ways) = (MovingHypervisor(), FakeWays())

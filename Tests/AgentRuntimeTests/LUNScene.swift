@@ -17,6 +17,8 @@ final class LUNScene: PoolGateway, VolumePort {
         /// The results of the next activations.
         var failures: [VolumeError] = []
         var uses: [VolumeUse] = []
+        /// Whether an activation waits for its cancellation.
+        var hangs = false
     }
 
     static let server = ServerID(1)
@@ -122,6 +124,9 @@ final class LUNScene: PoolGateway, VolumePort {
 
     func activate(_ volume: VolumePlace, for use: VolumeUse) async throws(VolumeError) {
         facts.withLock { $0.uses.append(use) }
+        if facts.withLock({ $0.hangs }) {
+            do { try await Task.sleep(for: .seconds(3_600)) } catch { throw VolumeError(.interrupted, "cancelled") }
+        }
         if let failure = facts.withLock({ $0.failures.popLast() }) { throw failure }
     }
 

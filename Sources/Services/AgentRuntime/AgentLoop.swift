@@ -336,7 +336,7 @@ package actor AgentLoop {
             for await call in calls {
                 group.addTask {
                     if let refusal = await disks?.refusal(of: call) { return self.submit(refusal) }
-                    if let answer = await call.perform(through: ports, tell: { self.submit($0) }) { self.submit(answer) }
+                    if let answer = await call.perform(through: ports, disks, tell: { self.submit($0) }) { self.submit(answer) }
                 }
             }
             // An operation that hangs must not keep the process from ending.

@@ -24,10 +24,10 @@ struct DiskGuard: Sendable {
 
     var activation: VolumeActivation { VolumeActivation(server: server, pool: pool, volumes: volumes) }
 
-    /// Returns the result of a call that must not be carried out. Nil if it may be.
+    /// Returns the result of a call that must not be carried out. Nil if it may be. `DomainMover` asks for a migration itself.
     func refusal(of call: OutsideCall) async -> AgentInput? {
         switch call {
-        case .perform(let id, let operation), .move(let id, let operation, _):
+        case .perform(let id, let operation):
             do throws(VolumeError) { try await claimDisks(of: operation) } catch {
                 return .operationEnded(id, .failed(cause: error.message))
             }

@@ -22,7 +22,8 @@ enum OutsideCall: Sendable {
 
     /// - Parameter tell: receives inputs before the result.
     /// - Returns: the result as an input; nil if there is none.
-    func perform(through ports: AgentPortSet, tell: @escaping @Sendable (AgentInput) -> Void) async -> AgentInput? {
+    func perform(through ports: AgentPortSet, _ diskGuard: DiskGuard?, tell: @escaping @Sendable (AgentInput) -> Void) async -> AgentInput?
+    {
         switch self {
         case .listDomains(let number):
             do {
@@ -33,7 +34,8 @@ enum OutsideCall: Sendable {
         case .perform(let id, let operation):
             return .operationEnded(id, await ports.hypervisor.perform(operation))
         case .move(let id, let operation, let cancellation):
-            let mover = DomainMover(hypervisor: ports.hypervisor, transfers: ports.transfers, disks: ports.volumes as? any DiskCarrier)
+            let mover = DomainMover(
+                hypervisor: ports.hypervisor, transfers: ports.transfers, disks: ports.volumes as? any DiskCarrier, diskGuard: diskGuard)
             let result = await mover.perform(
                 operation, progress: { tell(.operationProgressed(id, mebibytes: $0)) }, cancellation: cancellation)
             return .operationEnded(id, result)

@@ -79,9 +79,16 @@ package struct RestoreTester: Sendable {
         }
     }
 
+    /// A master that is a witness cannot open the targets, so the first other server stands in for it.
+    static func beginsTests(among servers: [Server], _ context: AnswerContext) -> Bool {
+        guard servers.contains(where: { $0.id == context.mastership.master && $0.isWitness }) else { return context.mastership.isMaster }
+        return servers.first { !$0.isWitness && $0.isSessionOpen && $0.isReachable }?.id == context.answeredBy
+    }
+
     private func beginDueTest() async {
         let read = await pool.read(.stale, seenBy: .everything) { [now = clock.now().wall] state, context in
-            context.mastership.isMaster && !context.isStopping ? state.dueRestoreTest(at: now).map { ($0, state) } : nil
+            Self.beginsTests(among: state.activeServers, context) && !context.isStopping
+                ? state.dueRestoreTest(at: now).map { ($0, state) } : nil
         }
         guard case .value(let (due, before)?, _) = read else { return }
         let listings = await backups.listings().filter { $0.target == due.target }

@@ -1,9 +1,12 @@
+import AgentCore
 import AgentPorts
 import APIDocuments
 import PoolModel
 import PoolStateMachine
 import Synchronization
 import Testing
+
+@testable import Restores
 
 /// A target whose backups a test chooses.
 private final class ListedBackups: BackupPort {
@@ -23,9 +26,19 @@ struct BackupRouteTests {
     private let backups = ListedBackups()
 
     /// The target `nas`, the machine `secret` of the administrator, and the machine `web01` that ulla shares.
-    private func scene() async throws -> Scene {
+    private func scene(hasWitness: Bool = false) async throws -> Scene {
         let scene = try await Scene(backups: backups)
-        for number in [1, 2] as [UInt64] {
+        if hasWitness {
+            let secret = Scene.digest("gamma")
+            await scene.gateway.apply(.createToken(JoinToken(secret: secret, roles: .all, lifetimeMilliseconds: 60_000)), Scene.admin)
+            let token = TokenID(await scene.gateway.state.appliedIndex.number)
+            let new = try Scene.server("gamma", 3)
+            let witness = NewServer(
+                name: new.name, peerAddress: new.peerAddress, apiAddress: new.apiAddress, roles: [], key: new.key, storage: new.storage)
+            await scene.gateway.apply(.join(JoinRequest(token: token, secret: secret, server: witness)), .joiner(token))
+            await scene.gateway.apply(.hello(Scene.hello(3)), .server(ServerID(3)))
+        }
+        for number in (hasWitness ? [1, 2, 3] : [1, 2]) as [UInt64] {
             let former = Scene.hello(number)
             let hello = ServerHello(
                 server: former.server, session: SessionNumber(2), boot: former.boot, run: UniqueIdentifier(high: 7, low: number),
@@ -40,6 +53,31 @@ struct BackupRouteTests {
         try await scene.shareMachines()
         _ = try await scene.createMachine()
         return scene
+    }
+
+    @Test("one other server begins the restore tests while a witness is the master")
+    func testsElsewhere() async throws {
+        let servers = try await scene(hasWitness: true).gateway.state.activeServers
+
+        let testers = servers.map(\.id).filter { id in
+            let mastership = MastershipStatus(isMaster: id == ServerID(3), master: ServerID(3), term: Term(1))
+            return RestoreTester.beginsTests(among: servers, AnswerContext(answeredBy: id, mastership: mastership, index: .zero, age: nil))
+        }
+
+        #expect(testers == [ServerID(1)])
+    }
+
+    @Test("a witness opens no target, and names a server that does")
+    func avoidsWitness() async throws {
+        let scene = try await scene(hasWitness: true)
+        await scene.gateway.answer(as: ServerID(3))
+
+        let added = try await scene.send("POST", "/v1/backup-targets", #"{"name": "far", "address": "nfs://a/b", "key": "very-secret"}"#)
+        let listed = try await scene.send("GET", "/v1/backups?vm=web01")
+        let restored = try await scene.send("POST", "/v1/backups/77777777/restore", "{}")
+
+        #expect([added.status, listed.status, restored.status] == [307, 307, 307])
+        #expect(listed.headers["Location"] == "https://10.0.0.1:4443/v1/backups?vm=web01")
     }
 
     @Test("a user sees and deletes only the backups of the user's machines, and none of a plan")

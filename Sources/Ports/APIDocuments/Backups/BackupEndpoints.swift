@@ -10,7 +10,8 @@ package enum BackupAPI {
             the backups of the user's machines, also of deleted ones.
             """,
             kind: .list(by: .printable),
-            query: [APIParameter("vm", .machineName, "only the backups of the machines that have or had this name")])
+            query: [APIParameter("vm", .machineName, "only the backups of the machines that have or had this name")],
+            problems: [.conflict, .elsewhere])
     }
 
     package static var backUpMachine: Endpoint<BackUpMachineRequest, TaskBegunDocument> {
@@ -38,7 +39,7 @@ package enum BackupAPI {
             the target. The next check of the target frees the space.
             """,
             query: [APIParameter("force", .flag, "true also deletes the last backup of a machine")], mayBeginTask: true,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict, .elsewhere])
     }
 
     package static var listBackupStatus: Endpoint<NoBody, Page<BackupStatusDocument>> {
@@ -58,7 +59,7 @@ package enum BackupAPI {
             ext4, XFS and NTFS within 2 minutes. It follows no links, and replays no journal. Its audit log records each answer.
             """,
             query: [APIParameter("path", .printable, "the folder, such as /xvda1/etc; default: /")],
-            problems: [.forbidden, .notFound, .conflict])
+            problems: [.forbidden, .notFound, .conflict, .elsewhere])
     }
 
     package static var downloadBackupFile: Endpoint<NoBody, NoDocument> {
@@ -69,7 +70,7 @@ package enum BackupAPI {
             reading fails or the caller loses the permission. The audit log of the answering server records each download.
             """,
             kind: .other, query: [APIParameter("path", .printable, "the file, such as /xvda1/etc/hosts", isRequired: true)],
-            media: "application/octet-stream", problems: [.forbidden, .notFound, .conflict])
+            media: "application/octet-stream", problems: [.forbidden, .notFound, .conflict, .elsewhere])
     }
 
     // MARK: Targets
@@ -88,13 +89,14 @@ package enum BackupAPI {
             For administrators. The answering server opens the target with the key first. The pool never shows the key, and nobody can \
             restore without it. So store it outside the pool before you send the request.
             """,
-            status: 201, problems: [.conflict])
+            status: 201, problems: [.conflict, .elsewhere])
     }
 
     package static var changeBackupTarget: Endpoint<ChangeBackupTargetRequest, BackupTargetDocument> {
         Endpoint(
             .patch, "/v1/backup-targets/{name}", for: .administrator, "Changes the address or the credentials of a backup target.",
-            "For administrators. The answering server checks that the new values open the same backups.", problems: [.notFound, .conflict])
+            "For administrators. The answering server checks that the new values open the same backups.",
+            problems: [.notFound, .conflict, .elsewhere])
     }
 
     package static var checkBackupTarget: Endpoint<CheckBackupTargetRequest, TaskBegunDocument> {

@@ -9,7 +9,7 @@ package enum RestoreAPI {
             UUID, new MAC addresses and no tags. The machine stays off. Its vm.cfg passes the same checks as a new one, and its disks count \
             in the quota of its group. A backup of the kind `disk` becomes a new disk.
             """,
-            isBodyOptional: true, status: 202, problems: [.notFound, .conflict, .badConfiguration])
+            isBodyOptional: true, status: 202, problems: [.notFound, .conflict, .badConfiguration, .elsewhere])
     }
 
     package static var attachBackup: Endpoint<AttachBackupRequest, RestoreDocument> {
@@ -19,7 +19,7 @@ package enum RestoreAPI {
             The pool first restores the disk as a new one, which counts in the quota. The guest can then mount it and copy files. Detach \
             and delete the disk afterwards.
             """,
-            status: 202, problems: [.notFound, .conflict, .badConfiguration])
+            status: 202, problems: [.notFound, .conflict, .badConfiguration, .elsewhere])
     }
 
     package static var testBackup: Endpoint<TestBackupRequest, RestoreDocument> {
@@ -29,7 +29,7 @@ package enum RestoreAPI {
             The pool restores a copy, and starts it without a network. The test passes when `qemu-ga` answers, or when the console shows a \
             text. The pool then deletes the copy. The task fails if the test does.
             """,
-            isBodyOptional: true, status: 202, problems: [.notFound, .conflict, .badConfiguration])
+            isBodyOptional: true, status: 202, problems: [.notFound, .conflict, .badConfiguration, .elsewhere])
     }
 
     package static var listRestoreTests: Endpoint<NoBody, Page<RestoreTestDocument>> {
@@ -47,6 +47,6 @@ package enum RestoreAPI {
             request takes a few seconds and may not reach all objects: repeat it with `backup` and `next` of the answer. With `asOf`, \
             the pool comes back as it was at that time.
             """,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict, .elsewhere])
     }
 }

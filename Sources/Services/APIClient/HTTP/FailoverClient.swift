@@ -106,8 +106,13 @@ package actor FailoverClient {
         while true {
             for address in serversInOrder() {
                 do {
-                    let connection = try await HTTPConnection.open(address, tls: context(for: address), limits: limits, group: group)
-                    let head = try await connection.begin(requestHead(request, address))
+                    var connection = try await HTTPConnection.open(address, tls: context(for: address), limits: limits, group: group)
+                    var head = try await connection.begin(requestHead(request, address))
+                    if head.status.code == 307, let place = head.headers.first(name: "Location").flatMap({ WebAddress($0) }) {
+                        let other = servers.place(of: place.server)
+                        connection = try await HTTPConnection.open(other, tls: context(for: other), limits: limits, group: group)
+                        head = try await connection.begin(requestHead(request, other))
+                    }
                     if head.status.code == 200 {
                         remember(address)
                         return (head, connection)

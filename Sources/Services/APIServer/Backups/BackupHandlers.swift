@@ -128,7 +128,10 @@ struct BackupHandlers: Handlers {
 
     /// The lists of all targets, with the results of all jobs that had ended before the request. The caller must filter them.
     func listings(for request: APIRequest) async throws(APIRefusal) -> [BackupListing] {
-        _ = try await reads.look(request, try RequestValues.consistency(of: request)) { _, _ throws(APIRefusal) in true }
+        _ = try await reads.look(request, try RequestValues.consistency(of: request)) { state, context throws(APIRefusal) in
+            if !state.backupTargets.isEmpty { try TargetReach.require(for: request, state, context) }
+            return true
+        }
         return await api.backups?.listings() ?? []
     }
 

@@ -123,7 +123,8 @@ struct BackupTargetHandlers: Handlers {
 
     /// Refuses all other callers before their secrets reach the log, and before this server connects to an address of their choice.
     private func targets(for request: APIRequest) async throws(APIRefusal) -> [BackupTarget] {
-        return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
+        return try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
+            try TargetReach.require(for: request, state, context)
             guard state.formatVersion >= BackupLimits.format else {
                 throw APIRefusal(
                     PoolRefusal(.formatNotRaised, .commandNeedsFormat(needed: BackupLimits.format, version: state.formatVersion)))

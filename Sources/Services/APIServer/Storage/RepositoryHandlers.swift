@@ -152,10 +152,7 @@ struct RepositoryHandlers: Handlers {
         let servers = state.servers(seeing: repository).filter { $0.isSessionOpen && $0.isReachable }
         guard !servers.contains(where: { $0.id == context.answeredBy }) else { return }
         guard let server = servers.first else { throw withoutVisibility(of: repository) }
-        let query = request.query.sorted { $0.key < $1.key }.map { "\($0.key)=\(PercentText.encode($0.value))" }
-        throw .elsewhere(
-            server, request.path + (query.isEmpty ? "" : "?" + query.joined(separator: "&")),
-            "This server cannot access repository \"\(repository.name)\".")
+        throw .elsewhere(server, request.pathAndQuery, "This server cannot access repository \"\(repository.name)\".")
     }
 
     static func withoutVisibility(of repository: Repository) -> APIRefusal {
@@ -164,5 +161,13 @@ struct RepositoryHandlers: Handlers {
             remedy: "Check that the storage is online and mounted on at least one server.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal
+    }
+}
+
+extension APIRequest {
+    /// The target of the same request on another server.
+    var pathAndQuery: String {
+        let pairs = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(PercentText.encode($0.value))" }
+        return pairs.isEmpty ? path : "\(path)?\(pairs.joined(separator: "&"))"
     }
 }

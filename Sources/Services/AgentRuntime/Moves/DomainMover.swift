@@ -8,6 +8,8 @@ struct DomainMover: Sendable {
     let transfers: any TransferPort
     /// Nil if this server cannot send or receive disks.
     var disks: (any DiskCarrier)?
+    /// It runs within the migration, so that a cancellation also ends the wait for storage.
+    var diskGuard: DiskGuard?
 
     /// Carries out `.sendDomain` or `.receiveDomain`.
     ///
@@ -41,6 +43,7 @@ struct DomainMover: Sendable {
     private func perform(
         _ operation: DomainOperation, _ way: MoveWay, _ progress: @escaping @Sendable (Int) -> Void
     ) async -> DomainOperationResult {
+        do throws(VolumeError) { try await diskGuard?.claimDisks(of: operation) } catch { return .failed(cause: error.message) }
         do throws(TransferFailure) {
             switch operation {
             case .sendDomain(let domain, let transfer):
