@@ -52,7 +52,7 @@ case $purpose in
   # For Tests/System/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl openssh-client libfaketime gcc libc6-dev) ;;
   # For Tests/System/XenLab/shared.sh. Debian also starts the servers: `systemctl disable --now nfs-ganesha smbd nmbd tgt` ends that.
-  shared-storage) packages=(mmdebstrap debian-archive-keyring iproute2 nftables procps lvm2 xorriso)
+  shared-storage) packages=(xz-utils mmdebstrap debian-archive-keyring iproute2 nftables procps lvm2 xorriso)
     packages+=(nfs-ganesha nfs-ganesha-vfs rpcbind samba tgt ceph-mon ceph-mgr ceph-osd ceph-common) ;;
   # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
   debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;

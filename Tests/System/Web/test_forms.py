@@ -258,6 +258,26 @@ def test_the_check_of_a_repository_finds_missing_and_unknown_files(tab, pool):
     screen.check()
 
 
+def test_a_wrong_address_of_storage_changes_nothing(tab, pool):
+    before = pool.run("storage", "ls", "-o", "name")
+    screen = tab()
+    page = screen.open("storage?tab=repositories")
+    dialog = page.get_by_role("dialog")
+    page.get_by_role("button", name="Add", exact=True).first.click()
+    dialog.get_by_label("Name", exact=True).fill("wrong")
+    dialog.get_by_label("Kind", exact=True).select_option("nfs")
+    dialog.get_by_label("Location").fill("nas/vms,soft")
+
+    with page.expect_response("**/v1/repositories") as answer:
+        dialog.get_by_role("button", name="Add", exact=True).click()
+
+    assert answer.value.request.post_data_json["source"] == {"address": "nfs://nas/vms,soft"}
+    expect(dialog.get_by_role("alert")).to_contain_text("nfs://HOST/EXPORT")
+    expect(dialog.get_by_label("Location")).to_have_value("nas/vms,soft")
+    assert pool.run("storage", "ls", "-o", "name") == before
+    screen.check(isProvoked=True)
+
+
 def test_a_second_repository_is_chosen_renamed_and_removed(tab, pool, tmp_path):
     pool.run("storage", "create", str(tmp_path), "--name", "side")
     pool.run("disk", "create", "model", "--size", "8M", "--repository", "main")

@@ -74,6 +74,8 @@ start() {
       -device "scsi-hd,drive=san$unit,scsi-id=$unit,wwn=0x500000000000770$unit,share-rw=on")
   done
 
+  local kernel=$IMAGE/vmlinux
+  [ ! -e "$IMAGE/dom0.vmlinuz" ] || kernel=$IMAGE/dom0.vmlinuz
   local initrd=$IMAGE/dom0.cpio
   [ "$HVM" != 1 ] || initrd=$IMAGE/dom0-hvm.cpio
   [ "$TOOLS" != 1 ] || initrd=$IMAGE/dom0-tools.cpio
@@ -106,7 +108,7 @@ start() {
   timeout --kill-after=10 "$LIFE" "${clock[@]}" "$qemu" -name "xen$id" -pidfile "$own.pid" \
     -accel "tcg,thread=$threads,tb-size=${TRANSLATION_CACHE:-256}" "${counting[@]}" -cpu "$cpu" -smp "$CPUS" -m "$MEMORY" -rtc base=utc \
     -nodefaults -no-user-config -display none -vga none -no-reboot \
-    -kernel "$IMAGE/xen" -append "$xen" -initrd "$IMAGE/vmlinux $dom0,$initrd" \
+    -kernel "$IMAGE/xen" -append "$xen" -initrd "$kernel $dom0,$initrd" \
     -serial "file:$own.log" -monitor "unix:$own.monitor,server=on,wait=off" \
     -netdev "user,id=control,restrict=on,$ports" \
     -device "virtio-net-pci,netdev=control,mac=52:54:00:77:00:$(printf %02x "$id"),romfile=" \

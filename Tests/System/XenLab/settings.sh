@@ -8,6 +8,9 @@ IMAGE=${IMAGE:-$OVM_XEN_LAB/image}
 RUN=${RUN:-$OVM_XEN_LAB/run}
 # Each Domain-0 mounts this folder at /host and can write to it.
 SHARE=${SHARE:-$OVM_XEN_LAB/share}
+# The images and the laboratories of shared.sh.
+SHARED_CACHE=$OVM_XEN_LAB/shared
+[ "${RELEASE:-12}" = 12 ] || SHARED_CACHE+=$RELEASE
 
 MEMORY=${MEMORY:-1024}         # MiB of an emulated server, for Xen, Domain-0 and the virtual machines.
 DOM0_MEMORY=${DOM0_MEMORY:-384} # MiB of Domain-0.
@@ -16,6 +19,7 @@ HVM=${HVM:-0}                  # 1: include the device model and firmware for HV
 TOOLS=${TOOLS:-0}              # 1: the same, and restic, thin_delta and the programs for NBD. Domain-0 then needs 768 MiB.
 PYGRUB=${PYGRUB:-0}            # 1: the same as TOOLS, and Python with pygrub.
 SYSTEMD=${SYSTEMD:-0}          # 1: systemd is the first process of Domain-0. Not together with HVM.
+RELEASE=${RELEASE:-12}         # The Debian of Domain-0 in shared.sh: 12 or 13. All other scripts have 12.
 DISK=${DISK:-2048}             # MiB of a server's own disk, as a sparse file.
 SPARE=${SPARE:-0}              # MiB of one more disk, which is empty; 0 for none.
 SAN=${SAN:-0}                  # The number of SCSI disks that all servers share, at most 9.

@@ -3,6 +3,7 @@
 #
 #   shared.sh PROGRAM KIND [PART...]   KIND is nfs, san, ceph or folder. Exit status 0: success; 1: a step failed; 77: it cannot run here
 #   KEEP=1 shared.sh ...               keeps the laboratory. The next run with KEEP=1 uses it again, and replaces a changed program
+#   RELEASE=13 shared.sh ...           uses Debian 13 and Xen 4.20. PROGRAM must come from the package for that release
 #   shared.sh PROGRAM KIND do COMMAND  runs a command in the kept laboratory, such as 'pool vm ls' or 'in_dom0 -1 multipath -ll'
 #   shared.sh PROGRAM KIND down        ends the kept laboratory
 #
@@ -14,7 +15,7 @@ if [ -z "${OVM_IN_LABORATORY:-}" ]; then
   . "$(dirname "$0")/settings.sh"
   [[ $kind =~ ^(nfs|san|ceph|folder)$ ]] || refuse "There is no kind '$kind'. Use: nfs san ceph folder"
   [ $EUID = 0 ] && [ -c /dev/net/tun ] || { echo "Shared storage is not tested: it needs root and /dev/net/tun."; exit 77; }
-  export RUN=$OVM_XEN_LAB/shared/$kind OVM_IN_LABORATORY=1
+  export RUN=$SHARED_CACHE/$kind OVM_IN_LABORATORY=1
   first() {
     local pid
     pid=$(cat "$RUN/namespace" 2>/dev/null) && grep -qszxF "$RUN" "/proc/$pid/cmdline" && pgrep --parent "$pid"
@@ -124,8 +125,11 @@ part_disks() {
   needs "a new disk has no old data" '
     pool disk delete clone$round
     pool storage empty-bin vms
-    pool disk create new$round --size 8M --repository vms
-    is_empty new$round 8
+    pool group create small$round --disk 8M
+    pool disk create new$round --size 8M --repository vms --group small$round
+    is_empty new$round 8'
+  needs "the quota refuses one more" '
+    refuses quota disk create more$round --size 4M --repository vms --group small$round
     pool disk delete new$round'
   needs "the guest's disk grows" '
     size=$(($(pool disk show $(disk_of one) -o json | value "d[\"sizeMiB\"]") + 4))M
@@ -137,6 +141,17 @@ part_disks() {
     pool snapshot clone one moment$round copy$round
     pool snapshot delete one moment$round
     is_copy copy$round'
+  needs "a rollback drops only the later blocks" '
+    pool snapshot create one back$round
+    cp "$work/acknowledged" "$work/earlier"
+    writes
+    pool vm stop one --force
+    pool snapshot rollback one back$round --keep-as undo$round
+    fails has_chain $(path_of one)
+    mv "$work/earlier" "$work/acknowledged"
+    for name in back undo; do pool snapshot delete one $name$round; done
+    pool vm start one
+    settles'
   needs "an export" 'pool vm export one --format raw --repository $(local_folder) --to "$work/$round.img"; is_chain "$work/$round.img"'
   needs "an ISO file" 'uploads cd$round vms; storage_read $(path cd$round) | cmp -n $(stat -c %s "$work/cd.iso") - "$work/cd.iso"'
   needs "the disk moves away and back" '

@@ -1,14 +1,21 @@
 #!/usr/bin/env bash
 # Builds the image for shared.sh, and prints its folder. Needs root, and the laboratory's usual image for Xen and the kernel.
 #
-# Domain-0 is a real Debian 12 on the server's disk (root.disk), with the units of systemd, udev, Xen and all storage clients.
+# Domain-0 is a real Debian on the server's disk (root.disk), with the units of systemd, udev, Xen and all storage clients.
+# With RELEASE=13, Xen and the kernel of Domain-0 come from that release too. The guest keeps the usual kernel.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../settings.sh"
-packages=systemd-sysv,udev,dbus,kmod,procps,iproute2,socat,busybox-static,xen-utils-4.17,nftables,e2fsprogs,libsqlite3-0,qemu-utils
+case $RELEASE in
+  12) xen=4.17 ;;
+  13) xen=4.20 ;;
+  *) refuse "The release of Debian is 12 or 13, not '$RELEASE'." ;;
+esac
+make_debian=$lab/../../../Deploy/make-debian.sh
+packages=systemd-sysv,udev,dbus,kmod,procps,iproute2,socat,busybox-static,xen-utils-$xen,nftables,e2fsprogs,libsqlite3-0,qemu-utils
 packages+=,bubblewrap,zstd,xorriso,restic,nbd-client,dnsmasq-base,ethtool
 packages+=,nfs-common,cifs-utils,smbclient,open-iscsi,multipath-tools,lvm2,ceph-common
-cache=$OVM_XEN_LAB/shared
+cache=$SHARED_CACHE
 digest() { cat "$@" | sha256sum | cut -c1-12; }
 debian=$cache/debian-$(digest <(echo $packages) <(grep -E '^(linux-image|xen-)' "$IMAGE/packages"))
 out=$cache/image-$(digest <(echo "$debian") "$here"/{build-image.sh,at-boot,guest} "$lab/Domain-0/lab-session")
@@ -17,16 +24,23 @@ exec 9>"$cache/lock"
 flock 9
 [ ! -e "$out/complete" ] || { echo "$out"; exit; }
 
-IFS='=' read -r kernel version < <(grep '^linux-image-[0-9]' "$IMAGE/packages")
-release=${kernel#linux-image-}
 if [ ! -e "$debian" ]; then
   rm -rf --one-file-system "$cache"/debian-*
-  "$lab/../../../Deploy/make-debian.sh" 12 "$debian" --variant=essential --dpkgopt=force-unsafe-io \
+  "$make_debian" "$RELEASE" "$debian" --variant=essential --dpkgopt=force-unsafe-io \
     --dpkgopt='path-exclude=/usr/share/'{doc,locale,man,info}'/*' --include=$packages
 fi
+if [ "$RELEASE" = 12 ]; then
+  IFS='=' read -r kernel version < <(grep '^linux-image-[0-9]' "$IMAGE/packages")
+  release=${kernel#linux-image-}
+  modules() { dpkg-deb --fsys-tarfile "$OVM_XEN_LAB/packages/${kernel}_${version}_amd64.deb"; }
+else
+  boot=$debian-boot
+  [ -e "$boot" ] || "$make_debian" "$RELEASE" "$boot" --mode=chrootless --variant=extract --include=linux-image-amd64,xen-hypervisor-$xen-amd64
+  release=$(ls "$boot/usr/lib/modules")
+  modules() { tar -c -C "$boot/usr" ./lib/modules; }
+fi
 if [ ! -e "$debian/lib/modules/$release/modules.dep" ]; then
-  dpkg-deb --fsys-tarfile "$OVM_XEN_LAB/packages/${kernel}_${version}_amd64.deb" \
-    | tar -x -C "$debian" --keep-directory-symlink --exclude={sound,gpu,media,wireless,ethernet,usb,iio,staging} ./lib/modules
+  modules | tar -x -C "$debian" --keep-directory-symlink --exclude={sound,gpu,media,wireless,ethernet,usb,iio,staging} ./lib/modules
   depmod -b "$debian" "$release"
 fi
 
@@ -69,8 +83,10 @@ cp "$root/bin/busybox" "$ramdisk/"
   echo '#!/busybox sh'
   modprobe -d "$root" -S "$release" -a --show-depends virtio_pci virtio_blk crc32c_generic ext4 \
     | awk '/^insmod/ && !seen[$2]++ { print $2 }' | while read -r file; do
-    strip -g -o "$ramdisk/${file##*/}" "$file"
-    echo "/busybox insmod /${file##*/}"
+    name=$(basename "$file" .xz)
+    xz -dcf "$file" >"$ramdisk/$name"
+    strip -g "$ramdisk/$name"
+    echo "/busybox insmod /$name"
   done
   printf '%s\n' '/busybox mount -t devtmpfs dev /dev' '/busybox mount -t ext4 -o noatime /dev/vda /root' \
     'exec /busybox switch_root /root /usr/bin/at-boot'
@@ -78,6 +94,10 @@ cp "$root/bin/busybox" "$ramdisk/"
 (cd "$ramdisk" && find . | cpio -o -H newc --quiet) >"$out/dom0.cpio"
 { cat "$IMAGE/guest.cpio.gz"; echo guest | cpio -o -H newc --quiet -D "$here" | gzip; } >"$out/guest.cpio.gz"
 cp "$IMAGE"/{xen,vmlinux} "$out/"
+if [ "$RELEASE" != 12 ]; then
+  gzip -dc "$boot/boot/xen-$xen-amd64.gz" >"$out/xen"
+  cp "$boot/boot/vmlinuz-$release" "$out/dom0.vmlinuz"
+fi
 rm -rf --one-file-system "$root" "$ramdisk"
 touch "$out/complete"
 echo "$out"
