@@ -125,8 +125,8 @@ extension WireRepositoryRequest {
         case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
         case .emptyBin: return .emptyBin
         case .source(let wire): return .source(try wire.model())
-        case .lock(let wire): return .lock(ServerID(wire.server), SessionNumber(wire.session))
-        case .unlock(let wire): return .unlock(ServerID(wire.server), takenAt: LogIndex(wire.takenAt))
+        case .lock(let wire): return .lock(try WireField.server(wire.server, "lock.server"), SessionNumber(wire.session))
+        case .unlock(let wire): return .unlock(try WireField.server(wire.server, "unlock.server"), takenAt: LogIndex(wire.takenAt))
         case nil: throw .unknown("repository.request")
         }
     }

@@ -66,7 +66,9 @@ extension WireRepositoryState {
             changedAt: LogIndex(changedAt))
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
         if hasSource { repository.source = try source.model() }
-        if hasLock { repository.lock = RepositoryLock(server: ServerID(lock.server), takenAt: LogIndex(lock.takenAt)) }
+        if hasLock {
+            repository.lock = RepositoryLock(server: try WireField.server(lock.server, "lock.server"), takenAt: LogIndex(lock.takenAt))
+        }
         repository.lock?.isGuarded = lock.isGuarded
         return repository
     }

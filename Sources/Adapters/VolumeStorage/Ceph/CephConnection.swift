@@ -55,7 +55,7 @@ final class CephConnection: Sendable {
     }
 
     private var unconnected: StorageStop {
-        .other("\(SystemText.thisServer) has no connection to Ceph (\(location)). Run `ovm doctor` on that server.")
+        .other("\(SystemText.thisServer) has no connection to Ceph (\(location)). Check that server (`ovm doctor`).")
     }
 
     private func logIn() throws(ConnectionFailure) -> CephClient {

@@ -30,7 +30,7 @@ struct CephEngine: StorageEngine {
     }
 
     private var lost: StorageStop {
-        .other("Ceph's pool \(place.location) has lost the repository, or another pool has taken it over. Run `ovm doctor`.")
+        .other("Ceph's pool \(place.location) has lost the repository, or another pool has taken it over. Check it (`ovm doctor`).")
     }
 
     /// Returns the client after checks of the owner, and of the name of a volume.
@@ -261,7 +261,7 @@ struct CephEngine: StorageEngine {
         }
         // A barred guest gets I/O errors and may reboot. A new device would have an address that is not barred.
         if use == .reboot, let own = try attachments.device(file), try writers.haveReplaced(own) {
-            throw .other("Another server has taken over the disk \(file). Check the pool with `ovm pool status`.")
+            throw .other("Another server has taken over the disk \(file). Check the pool (`ovm pool status`).")
         }
         let device = try attachments.attach(file, image, client)
         if use != .read { try writers.add(device) }

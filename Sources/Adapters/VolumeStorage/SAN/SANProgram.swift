@@ -66,7 +66,7 @@ struct SANProgram: Sendable {
 
 extension StorageStop {
     static func san(_ action: String, _ reason: String) -> StorageStop {
-        .other("\(SystemText.thisServer) cannot \(action) (\(reason)). Run `ovm doctor` on that server, then try again.")
+        .other("\(SystemText.thisServer) cannot \(action) (\(reason)). Check that server (`ovm doctor`), then try again.")
     }
 }
 

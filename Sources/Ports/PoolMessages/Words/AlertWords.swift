@@ -130,7 +130,7 @@ enum AlertWords {
         .alertRepositoryLost: """
         Repository {repository} is lost on {everywhere?all servers|{servers:and}}.{count? {count>1?{count} machines wait for their|1 \
         machine waits for its} disks: {vms}.}{fenced? The pool has fenced {fenced:and}, to start the protected machines on other \
-        servers.}{slots? High availability needs this repository too.} {cause?{cause}|=> Check the storage and the network \
+        servers.}{slots? High availability needs this repository too.} {cause?{cause}=> |=> Check the storage and the network \
         to it, and mount or connect it again.}[ `ovm storage show {repository}` has the details.]{@storage-show {repository}}
         """,
         .alertRepositoryNearlyFull: """
