@@ -9,7 +9,7 @@ import Testing
 final class LUNScene: PoolGateway, VolumePort {
     struct Facts {
         var state = PoolState()
-        /// What stale reads see, if the server lags behind.
+        /// The state for stale reads, if the server lags behind.
         var staleState: PoolState?
         /// The numbers of the next writes and linearizable reads that reach no master.
         var lostWrites = 0

@@ -217,19 +217,19 @@ extension WireTaskState {
     func model() throws(WireError) -> PoolTask {
         guard let kind = PoolTaskKind(rawValue: kind), let state = PoolTaskState(rawValue: state) else { throw .unknown("task.kind") }
         return PoolTask(
-            id: TaskID(id), kind: kind, subject: subjectModel, subjectName: machineName, owners: hasOwners ? owners.model : nil,
+            id: TaskID(id), kind: kind, subject: try subjectModel(), subjectName: machineName, owners: hasOwners ? owners.model : nil,
             principal: try principal.model(),
             startedAt: PoolTime(milliseconds: startedAtMilliseconds),
             endedAt: hasEndedAtMilliseconds ? PoolTime(milliseconds: endedAtMilliseconds) : nil, state: state, cause: try cause.model(),
             changedAt: LogIndex(changedAt))
     }
 
-    private var subjectModel: TaskSubject {
+    private func subjectModel() throws(WireError) -> TaskSubject {
         switch subject {
         case .repository(let id): .repository(RepositoryID(id))
         case .volume(let id): .volume(VolumeID(id))
         case .template(let id): .template(TemplateID(id))
-        case .server(let id): .server(ServerID(id))
+        case .server(let id): .server(try WireField.server(id, "task.server"))
         case .pool: .pool
         case nil: .machine(VirtualMachineID(machine))
         }

@@ -58,7 +58,7 @@ package struct ConnectionReport: Hashable, Sendable {
     }
 }
 
-/// What a server reports about its connections.
+/// A server's report about its connections.
 package struct ConnectionFacts: Hashable, Sendable {
     /// The name of its iSCSI initiator. Empty if it has none.
     package var initiator: String

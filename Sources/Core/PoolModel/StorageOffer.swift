@@ -29,7 +29,7 @@ package struct StorageOffer: Hashable, Sendable {
     }
 }
 
-/// What storage has before it is added.
+/// The content of storage before it is added.
 package enum StorageContent: String, Hashable, Sendable, CaseIterable {
     case unknown
     /// It can become a new repository. A folder or a pool of Ceph may have other files, which stay.

@@ -5,18 +5,18 @@ package protocol StorageConnectionPort: Sendable {
     /// Names all connections that the pool wants. They are made, repaired and ended in the background.
     func keepConnected(_ connections: [StorageConnection])
 
-    /// Makes one connection now, within a minute. It ends after some minutes, unless `keepConnected` names it.
+    /// Makes one connection now, within 160 s. It ends after some minutes, unless `keepConnected` names it.
     func connect(_ connection: StorageConnection) async throws(ConnectionFailure)
 
     /// Returns the newest results at once.
     func connectionFacts() -> ConnectionFacts
 
-    /// Tries a source within 25 s, and leaves the storage and this server as they were.
+    /// Tries a source within 160 s, and leaves the storage and this server as they were.
     ///
     /// - Parameter folder: the future mount point. Nil for block storage.
     func trial(of source: StorageSource, at folder: String?) async throws(ConnectionFailure) -> StorageOffer
 
-    /// Lists what the hosts of a source offer to this server, within 25 s.
+    /// Lists what the hosts of a source offer to this server, within 160 s.
     func scan(_ source: StorageSource) async throws(ConnectionFailure) -> [StorageOffer]
 }
 

@@ -6,7 +6,7 @@ import PoolStateMachine
 final class LockContest {
     enum Phase: CaseIterable { case idle, asking, waiting, writing, releasing }
 
-    /// What one run of an agent remembers.
+    /// The memory of one run of an agent.
     struct Contender {
         let run: Int
         var phase = Phase.idle

@@ -35,7 +35,7 @@ protocol StillDisk: Sendable {
     func release() throws(StorageStop)
 }
 
-/// What an engine needs to know for a `StillDisk`.
+/// The facts that an engine needs for a `StillDisk`.
 struct StillRequest {
     /// No other image has it.
     let token: String

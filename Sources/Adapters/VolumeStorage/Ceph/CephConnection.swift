@@ -4,7 +4,7 @@ import PoolModel
 import SystemBasics
 import Synchronization
 
-/// What this server remembers about one pool of Ceph, so that periodic work rarely starts one of Ceph's programs.
+/// This server's cache for one pool of Ceph, so that periodic work rarely starts one of Ceph's programs.
 final class CephConnection: Sendable {
     private struct Memory {
         var source: StorageSource?

@@ -179,7 +179,7 @@ struct MountScratch {
 
     init(_ settings: VolumeStorageSettings) { folder = MountPoint(settings.runFolder + "/mounts").path }
 
-    /// What a killed agent has left.
+    /// A killed agent can leave these behind.
     var leftovers: [String] { SystemFile.names(in: folder, limit: 256).filter { !$0.hasPrefix(prefix) }.map { "\(folder)/\($0)" } }
 
     func newPath() throws(ConnectionFailure) -> String {

@@ -54,7 +54,8 @@ enum DiskMoveWords {
         repository.[ `ovm disk move DISK --to {repository}` moves a disk.]
         """,
         .onlyDisksMove: """
-        Only disks can move, and "{volume}" is no disk of a virtual machine. An ISO file moves only to or from a SAN or Ceph.
+        Only disks can move, and "{volume}" is no disk of a virtual machine. An ISO file moves only to or from a SAN or Ceph. => To get it \
+        into another folder, upload it there[: `ovm iso upload --help`].
         """,
         .protectedDiskMustBeShared: """
         Virtual machine {vm} must be protected, but only one server sees repository "{repository}". => Choose a shared repository, or \
