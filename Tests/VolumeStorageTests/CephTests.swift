@@ -58,6 +58,29 @@ struct CephTests {
         #expect(found == [2])
     }
 
+    @Test("a barred server gets no new device at a reboot, also when the image has no writer")
+    func staysBarred() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        _ = try await world.activate(on: world.first, for: .start)
+        _ = try await world.activate(on: world.second, for: .start)
+        try world.second.engine(for: world.fixture.place).deactivate("web")
+
+        await #expect(throws: VolumeError.self) { try await world.first.activate(world.web, for: .reboot) }
+    }
+
+    @Test("Ceph's programs cannot read the files of root")
+    func runsWithoutRoot() async throws {
+        let fixture = try await CephFixture()
+        defer { withExtendedLifetime(fixture) {} }
+        let engine = try #require(fixture.storage(pool: 4).engine(for: fixture.place) as? CephEngine)
+        let client = try engine.connection.client()
+        let put = ["--pool", fixture.source.path, "put", "copy"]
+
+        #expect(client.run(.rados, put + ["/etc/passwd"]).code == 0)
+        #expect(client.run(.rados, put + ["/etc/shadow"]).code != 0)
+    }
+
     @Test("the next agent bars the former writer, at whichever change a start was killed")
     func barsAfterKill() async throws {
         let world = try await World()

@@ -73,6 +73,8 @@ private final class CapturedDisk: CapturedImage {
         path = disk.path
         dependsOnPlacement = disk.dependsOnPlacement
         let opened = try OpenFile.disk(at: path)
+        // The storage chooses the length, and each piece takes memory.
+        guard try opened.length() <= 64 << 40 else { throw .other("The disk \(disk.path) has more than 64 TiB. Use smaller disks.") }
         // Linux would read ahead into the pieces that have not changed.
         _ = posix_fadvise(opened.descriptor, 0, 0, POSIX_FADV_RANDOM)
         file = Mutex(opened)

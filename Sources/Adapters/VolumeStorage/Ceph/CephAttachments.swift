@@ -26,6 +26,9 @@ final class CephAttachments: Sendable {
     /// The path that the engine opens. Simulated hosts share their links.
     func path(of device: CephDevice) -> String { isSimulated ? device.path : "\(links)/\(device.name)" }
 
+    /// False for a device that Ceph has blocklisted.
+    func works(_ device: CephDevice) -> Bool { devices.refresh(device, bytes: nil) }
+
     /// Keeps a device that works and belongs to this image, and replaces any other.
     func attach(_ name: String, _ image: CephImages.Image, _ client: CephClient) throws(StorageStop) -> CephDevice {
         try changing.withLock { (_) throws(StorageStop) -> CephDevice in

@@ -15,6 +15,10 @@ struct CephClient: Sendable {
     /// The time for work that visits each object of an image.
     static let longTime = Duration.seconds(6 * 3_600)
     private static let outputLimit = 384 << 20
+    /// An image can name a file of this server as its source, so Ceph's programs must not run as root. Debian reserves this user id.
+    private static let withoutRoot = """
+        command exec 3<"$0" && chown 65533 /dev/fd/3 && exec setpriv --reuid=65533 --regid=65533 --clear-groups --no-new-privs "$@"; exit 5
+        """
 
     let login: CephLogin
     /// The path of the ceph.conf.
@@ -42,8 +46,13 @@ struct CephClient: Sendable {
     ) -> CephAnswer {
         // The settings of the monitors would cost a second login, which hides the reason of its failure.
         let options: [String] = program == .ceph ? [] : ["--no-mon-config"]
-        let child = ChildProgram(
-            path: "\(programs)/\(program.rawValue)", arguments: ["--conf", file, "--id", login.user] + options + arguments)
+        let path = "\(programs)/\(program.rawValue)"
+        let words: [String] = ["--id", login.user] + options + arguments
+        var child = ChildProgram(path: path, arguments: ["--conf", file] + words)
+        // The stand-ins of tests are in private folders.
+        if geteuid() == 0, programs == "/usr/bin", access(path, X_OK) == 0 {
+            child = ChildProgram(path: "/bin/sh", arguments: ["-c", Self.withoutRoot, file, path, "--conf", "/dev/fd/3"] + words)
+        }
         let deadline = WorkWatch.now() + time
         var output: [UInt8] = []
         func check() throws(StorageStop) {

@@ -255,12 +255,12 @@ struct CephEngine: StorageEngine {
         if use == .start {
             let barred = try writers.bar(except: attachments.device(file))
             // A new device has the map with the blocklist. Each OSD fetches that map before it serves the device.
-            if !barred.isEmpty { try deactivate(file) }
+            if !barred.isEmpty, let former = try attachments.detach(file, isRequired: true) { try writers.remove(former) }
             // The records go last, so that a repeated call replaces the device too.
             try writers.forget(barred)
         }
         // A barred guest gets I/O errors and may reboot. A new device would have an address that is not barred.
-        if use == .reboot, let own = try attachments.device(file), try writers.haveReplaced(own) {
+        if use == .reboot, let own = try attachments.device(file), try writers.haveReplaced(own) || !attachments.works(own) {
             throw .other("Another server has taken over the disk \(file). Check the pool (`ovm pool status`).")
         }
         let device = try attachments.attach(file, image, client)

@@ -42,6 +42,8 @@ struct CephObject {
     /// Each entry has a line with its key, one with its length, and the output of `hexdump -C`. There `*` repeats the former line.
     static func table(in dump: [UInt8]) throws(StorageStop) -> [String: [UInt8]] {
         var table: [String: [UInt8]] = [:]
+        // The dump omits repeated lines, so its length is no limit.
+        var room = 96 << 20
         let lines = dump.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         for entry in lines.split(whereSeparator: { $0.isEmpty }) {
             var value: [UInt8] = []
@@ -54,6 +56,8 @@ struct CephObject {
                 guard value.count == offset else { throw CephAnswer.unreadable }
                 value += words.dropFirst().compactMap { UInt8($0, radix: 16) }
             }
+            room -= value.count
+            guard room >= 0 else { throw CephAnswer.unreadable }
             if let key = entry.first { table[String(decoding: key, as: UTF8.self)] = value }
         }
         return table
