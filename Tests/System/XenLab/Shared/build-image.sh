@@ -13,7 +13,7 @@ case $RELEASE in
 esac
 make_debian=$lab/../../../Deploy/make-debian.sh
 packages=systemd-sysv,udev,dbus,kmod,procps,iproute2,socat,busybox-static,xen-utils-$xen,nftables,e2fsprogs,libsqlite3-0,qemu-utils
-packages+=,bubblewrap,zstd,xorriso,restic,nbd-client,dnsmasq-base,ethtool
+packages+=,bubblewrap,zstd,xorriso,restic,openssh-client,fuse3,nbd-client,dnsmasq-base,ethtool
 packages+=,nfs-common,cifs-utils,smbclient,open-iscsi,multipath-tools,lvm2,ceph-common
 cache=$SHARED_CACHE
 digest() { cat "$@" | sha256sum | cut -c1-12; }
@@ -58,7 +58,8 @@ put etc/resolv.conf </dev/null
 rm -f "$root"/{etc/hostname,var/lib/dbus/machine-id,etc/iscsi/initiatorname.iscsi}
 printf '127.0.0.1 localhost\n10.77.0.1 xen1\n10.77.0.2 xen2\n' | put etc/hosts
 printf '[Manager]\nDefaultTimeoutStartSec=15min\n' | put etc/systemd/system.conf.d/slow.conf
-printf '[Service]\nWatchdogSec=0\n' | put etc/systemd/system/service.d/slow.conf
+# The agent has this weight. With less, udev gets so little of the only CPU that a LUN needs minutes to appear.
+printf '[Service]\nWatchdogSec=0\nCPUWeight=1000\n' | put etc/systemd/system/service.d/slow.conf
 put etc/systemd/system/xen.service.d/ovm.conf <"$lab/../../../Deploy/debian/xen.conf"
 put etc/systemd/system/lab.service <<'UNIT'
 [Unit]

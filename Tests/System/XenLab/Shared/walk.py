@@ -78,7 +78,7 @@ def start_machine(page):
 
 with sync_playwright() as playwright:
     browser = playwright.chromium.launch(
-        executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium"),
+        executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell"),
         args=["--no-sandbox", "--no-proxy-server", "--ignore-certificate-errors"])
     tab = browser.new_page(reduced_motion="reduce")
     tab.set_default_timeout(90_000)
