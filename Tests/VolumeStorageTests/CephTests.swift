@@ -75,10 +75,11 @@ struct CephTests {
         defer { withExtendedLifetime(fixture) {} }
         let engine = try #require(fixture.storage(pool: 4).engine(for: fixture.place) as? CephEngine)
         let client = try engine.connection.client()
-        let put = ["--pool", fixture.source.path, "put", "copy"]
 
-        #expect(client.run(.rados, put + ["/etc/passwd"]).code == 0)
-        #expect(client.run(.rados, put + ["/etc/shadow"]).code != 0)
+        for name in ["passwd", "shadow"] { _ = client.run(.rados, ["--pool", fixture.source.path, "put", name, "/etc/\(name)"]) }
+
+        let isCopied = try ["passwd", "shadow"].map { try !client.object($0).content().isEmpty }
+        #expect(isCopied == [true, false])
     }
 
     @Test("the next agent bars the former writer, at whichever change a start was killed")

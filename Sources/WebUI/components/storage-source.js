@@ -119,6 +119,7 @@ export function AddRepositoryDialog({ view, onNotes, onClose }) {
   const address = place.trim().startsWith(scheme) ? place.trim() : scheme + place.trim().replace(":/", "/");
   const servers = view.list("servers");
   const submit = async (/** @type {Form} */ form) => {
+    /** @type {{ caveats?: { cause: string, remedy?: API.Remedy }[] }} */
     const { caveats = [] } = await request("POST", "/repositories", {
       body: {
         name: form.get("name"),
