@@ -165,6 +165,25 @@ struct ServerChecksTests {
         #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []) == [.dhcp, .storage])
     }
 
+    @Test("a costly check that keeps failing runs less and less often, until it has passed")
+    func backsOff() {
+        var schedule = CheckSchedule()
+        let start = ContinuousClock.now
+        func pause(after result: CheckResult) -> Int? {
+            schedule.record([result], of: [result.check], at: start, repositories: [])
+            return (1...3_600).first { schedule.due(at: start + .seconds($0), repositories: []).contains(result.check) }
+        }
+
+        let costly = (1...7).compactMap { _ in pause(after: .failed(.backupToolsFail)) }
+        let cheap = (1...2).compactMap { _ in pause(after: .failed(.noBridge)) }
+        _ = pause(after: .passed(.backupTools, ""))
+        let afterPassing = pause(after: .failed(.backupToolsFail))
+
+        #expect(costly == [30, 60, 120, 240, 480, 900, 900])
+        #expect(cheap == [30, 30])
+        #expect(afterPassing == 30)
+    }
+
     @Test("the pool accepts the code of each fault")
     func hasValidCodes() { #expect(FailedChecks(codes: ServerFault.allCases.map(\.rawValue)).isWellFormed) }
 }

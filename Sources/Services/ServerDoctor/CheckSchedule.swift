@@ -5,6 +5,9 @@ import PoolModel
 struct CheckSchedule {
     /// The time after which a failed check runs again.
     static let retry = Duration.seconds(30)
+    /// These checks start large programs. So their pause doubles after each failure, up to `longestRetry`.
+    private static let costly: Set<ServerCheck> = [.importSandbox, .backupTools]
+    private static let longestRetry = Duration.seconds(900)
     /// The time after which a check runs again that has passed or did not apply.
     static let review = Duration.seconds(3_600)
     /// A disk can fill up within minutes, and each new guest can need a DHCP service.
@@ -12,6 +15,8 @@ struct CheckSchedule {
 
     private(set) var failures: [CheckResult] = []
     private var next: [ServerCheck: ContinuousClock.Instant] = [:]
+    /// The pause after the next failure.
+    private var retries: [ServerCheck: Duration] = [:]
     private var repositories: [RepositoryPlace] = []
 
     func due(at now: ContinuousClock.Instant, repositories: [RepositoryPlace]) -> [ServerCheck] {
@@ -26,7 +31,10 @@ struct CheckSchedule {
         failures = failures.filter { !checks.contains($0.check) } + results.filter { $0.status == .failed }
         for check in checks {
             let review = check == .storage || check == .dhcp ? Self.shortReview : Self.review
-            next[check] = now + (failures.contains { $0.check == check } ? Self.retry : review)
+            let hasFailed = failures.contains { $0.check == check }
+            let retry = retries[check] ?? Self.retry
+            next[check] = now + (hasFailed ? retry : review)
+            retries[check] = hasFailed && Self.costly.contains(check) ? min(retry * 2, Self.longestRetry) : nil
         }
         // Some checks were skipped while Xen did not answer.
         if hadNoXen, !failures.contains(where: { $0.check == .xen }) { next = [:] }
