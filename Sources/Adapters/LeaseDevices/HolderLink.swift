@@ -39,6 +39,7 @@ package final class HolderLink: HolderPort {
 
     private func serve(_ deliver: (HolderStatus) -> Void) {
         var buffer = [UInt8](repeating: 0, count: HolderSocket.longestMessage)
+        var absences = 0
         while !state.withLock({ $0.isClosed }) {
             if let descriptor = HolderSocket.connect(to: folder.socket) {
                 state.withLock { $0.descriptor = descriptor }
@@ -50,7 +51,9 @@ package final class HolderLink: HolderPort {
                 state.withLock { $0.descriptor = nil }
                 Glibc.close(descriptor)
             }
-            usleep(200_000)
+            // Without its folder, no holder has run in this boot. A witness never has one.
+            absences = access(folder.path, F_OK) == 0 ? 0 : absences + 1
+            poll(nil, 0, absences > 50 ? 2_000 : 200)
         }
     }
 }

@@ -94,8 +94,7 @@ package final class VolumeStorage: VolumePort {
             } catch {
                 // Too much other work waits for the storage.
             }
-            do { try await Task.sleep(for: .seconds(5)) } catch { return }
-        } while true
+        } while await Cadence.wait(.seconds(5))
     }
 
     // MARK: Looking

@@ -51,19 +51,21 @@ package actor AgentLoop {
     /// The requests that have arrived in this turn of the event loop.
     private var gathered: [AgentInput] = []
 
+    private let watch: LoopWatch?
     private var timer: Scheduled<Void>?
     private var timerDeadline: MonotonicInstant?
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
     /// - Parameter core: must not have been started yet.
-    package init(core: Agent, ports: AgentPortSet, eventLoop: any EventLoop, log: Logger) {
+    package init(core: Agent, ports: AgentPortSet, eventLoop: any EventLoop, watch: LoopWatch? = nil, log: Logger) {
         var core = core
         shared = SharedState(core.copyForStaleReads(at: ports.clock.now()))
         self.core = core
         coder = core.coder
         self.ports = ports
         executor = LoopExecutor(eventLoop)
+        self.watch = watch
         self.log = log
         (calls, callQueue) = AsyncStream.makeStream()
         (factsWanted, factsWanter) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -273,8 +275,10 @@ package actor AgentLoop {
         timer?.cancel()
         timerDeadline = deadline
         let wait = max(0, (deadline - ports.clock.now().monotonic).wholeNanoseconds)
-        timer = eventLoop.scheduleTask(in: .nanoseconds(wait)) {
+        let due = NIODeadline.now() + TimeAmount.nanoseconds(wait)
+        timer = eventLoop.scheduleTask(deadline: due) {
             self.assumeIsolated { loop in
+                loop.watch?.recordDelay(since: due)
                 loop.timerDeadline = nil
                 loop.take(.timePassed)
             }
@@ -358,8 +362,7 @@ package actor AgentLoop {
     }
 
     private nonisolated func wantFactsAgain() async {
-        while !Task.isCancelled {
-            do { try await Task.sleep(for: .seconds(5)) } catch { return }
+        while await Cadence.wait(.seconds(5)) {
             factsWanter.yield()
         }
     }

@@ -22,8 +22,7 @@ package struct ConnectionKeeper: Sendable {
     /// Runs until the task is cancelled.
     package func run(beside loop: AgentLoop) async {
         var known = ConnectionFacts()
-        while true {
-            do { try await Task.sleep(for: Self.pause) } catch { return }
+        while await Cadence.wait(Self.pause) {
             let read = await loop.read(.stale) { state, context -> [StorageConnection] in
                 // After a start, the state is that of an old snapshot. It would end the connections that were added since.
                 state.appliedIndex < storedIndex && context.age == nil ? stored : state.storageConnections

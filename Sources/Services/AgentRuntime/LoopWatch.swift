@@ -1,7 +1,7 @@
 package import AgentPorts
 package import CoreMetrics
 import Glibc
-package import NIOCore
+import NIOCore
 package import NIOPosix
 import Synchronization
 
@@ -11,7 +11,7 @@ package final class LoopWatch: NIOEventLoopMetricsDelegate {
 
     private static let bounds = [0.001, 0.002_5, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 5]
     private static let delay = MetricFamily(
-        "ovm_event_loop_delay_seconds", .histogram(bounds: bounds), "How late the agent's event loop runs a timer, ten times a second")
+        "ovm_event_loop_delay_seconds", .histogram(bounds: bounds), "How late the agent's event loop runs its timer")
     private static let turn = MetricFamily(
         "ovm_event_loop_turn_cpu_seconds", .histogram(bounds: bounds), "Processor time of each turn of the agent's event loop")
 
@@ -26,14 +26,8 @@ package final class LoopWatch: NIOEventLoopMetricsDelegate {
         turns = Timer(label: Self.turn.name, factory: factory)
     }
 
-    /// Measures the delay of a loop until the loop is shut down.
-    package func watch(_ loop: any EventLoop) {
-        let due = NIODeadline.now() + .milliseconds(100)
-        loop.scheduleTask(deadline: due) {
-            self.delays.recordNanoseconds((NIODeadline.now() - due).nanoseconds)
-            self.watch(loop)
-        }
-    }
+    /// The core's timer runs at least four times a second, so the measurement needs no timer of its own.
+    func recordDelay(since due: NIODeadline) { delays.recordNanoseconds((NIODeadline.now() - due).nanoseconds) }
 
     /// NIO calls this on the loop's thread. The time includes the reads from all sockets before the tasks.
     package func processedTick(info: NIOEventLoopTickInfo) {

@@ -94,8 +94,7 @@ package actor AlertDuty: AlertPort {
     /// - Parameter rest: the pause is at least so many times as long as the work, up to 3 seconds. That spares the processors of a large pool.
     private static func repeating(rest: Int, _ work: () async -> Void) async {
         var worked = Duration.zero
-        while true {
-            do { try await Task.sleep(for: max(pause, min(worked * rest, .seconds(3)))) } catch { return }
+        while await Cadence.wait(max(pause, min(worked * rest, .seconds(3)))) {
             worked = await ContinuousClock().measure(work)
         }
     }

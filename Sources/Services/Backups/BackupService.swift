@@ -42,7 +42,7 @@ package actor BackupService: BackupPort {
             var worked = Duration.zero
             while true {
                 // A large pool needs longer for a look at all machines, and gets longer pauses.
-                do { try await Task.sleep(for: min(max(.milliseconds(500), worked * 4), .seconds(5))) } catch { return }
+                guard await Cadence.wait(min(max(.milliseconds(500), worked * 4), .seconds(5))) else { return }
                 worked = await ContinuousClock().measure { await proposeDue() }
             }
         }

@@ -58,7 +58,7 @@ package actor AddressKeeper {
     private func follow(_ pool: any PoolGateway) async {
         var due = ContinuousClock.now
         var hasAddress = false
-        while await NetworkKeeper.wait(hasAddress ? Self.pause : Self.idlePause) {
+        while await Cadence.wait(hasAddress ? Self.pause : Self.idlePause) {
             let read = await pool.read(.stale) { [server] state, context in
                 (plan: Self.plan(state, context), name: state.servers[server]?.name.text ?? server.description)
             }
@@ -68,7 +68,7 @@ package actor AddressKeeper {
             }
             hasAddress = seen.plan != nil
             // The request that has changed the address may have come through it, and needs its answer.
-            if let tenure, tenure.report.address != seen.plan?.address { _ = await NetworkKeeper.wait(Self.round) }
+            if let tenure, tenure.report.address != seen.plan?.address { _ = await Cadence.wait(Self.round) }
             guard tenure == nil || seen.plan?.server != server || ContinuousClock.now >= due else { continue }
             due = ContinuousClock.now + Self.round
             await keep(seen.plan, as: seen.name)
@@ -81,7 +81,7 @@ package actor AddressKeeper {
     }
 
     private func report(to pool: any PoolGateway) async {
-        while await NetworkKeeper.wait(Self.round) {
+        while await Cadence.wait(Self.round) {
             guard let report = unreported else { continue }
             _ = await pool.write(.addressReported(report), principal: .server(server), reason: "", idempotency: nil, expected: nil)
             if unreported == report { unreported = nil }

@@ -10,6 +10,8 @@ package actor NetworkKeeper {
     private static let pause = Duration.milliseconds(500)
     /// The pauses after which it looks at the devices again, although the plan is the same.
     private static let pausesOfReview = 4
+    /// The same in a pool without networks. The look can then find only leftovers.
+    private static let pausesWithoutNetworks = 30
     /// The time in which the switches and the peers show that a new device has cut this server off.
     private static let settling = Duration.seconds(2)
 
@@ -44,7 +46,7 @@ package actor NetworkKeeper {
             let read = await pool.read(kept == nil ? .linearizable : .stale) { state, _ in NetworkPlan(of: server, state) }
             guard case .value(let plan, _) = read else { continue }
             pauses += 1
-            guard plan != kept || pauses >= Self.pausesOfReview else { continue }
+            guard plan != kept || pauses >= (plan.networks.isEmpty ? Self.pausesWithoutNetworks : Self.pausesOfReview) else { continue }
             let before = states
             // This comes first, because a server without a majority could not tell later whether a new VLAN is the cause.
             let known = kept?.networks ?? []
@@ -53,13 +55,13 @@ package actor NetworkKeeper {
             let new = await keep(plan)
             (kept, pauses) = (plan, 0)
             if states != before { onChange() }
-            guard wasConnected, !new.isEmpty, await Self.wait(Self.settling), await !Self.isConnected(pool), await !Self.isConnected(pool),
-                !Task.isCancelled
+            guard wasConnected, !new.isEmpty, await Cadence.wait(Self.settling), await !Self.isConnected(pool),
+                await !Self.isConnected(pool), !Task.isCancelled
             else { continue }
             withdrawn.formUnion(new)
             _ = await keep(plan)
             onChange()
-        } while await Self.wait(Self.pause)
+        } while await Cadence.wait(Self.pause)
     }
 
     /// - Returns: the networks for which a device was put on a card.
@@ -91,12 +93,6 @@ package actor NetworkKeeper {
         if case .value = await pool.read(.linearizable, { _, _ in }) { true } else { false }
     }
 
-    /// - Returns: false if the task is cancelled.
-    static func wait(_ time: Duration) async -> Bool {
-        do { try await Task.sleep(for: time) } catch { return false }
-        return true
-    }
-
     /// Returns the facts with each ready network as a bridge of that name. So placement needs no rule of its own for networks.
     func offering(_ facts: ServerFacts) -> ServerFacts {
         var (bridges, faults) = states == nil ? former : ([], [])
@@ -113,7 +109,7 @@ package actor NetworkKeeper {
 
     /// Returns the bridge of a network on this server. It waits for a network that the agent has not looked at yet.
     func bridge(of network: Network) async throws(NetworkError) -> String {
-        for _ in 0..<40 where states?[network.name] == nil { guard await Self.wait(Self.pause) else { break } }
+        for _ in 0..<40 where states?[network.name] == nil { guard await Cadence.wait(Self.pause) else { break } }
         switch states?[network.name] {
         case .ready(let bridge, _, _): return bridge
         case .failed(let cause): throw NetworkError("Network \(network.name) is not ready on this server. \(cause)")

@@ -98,7 +98,7 @@ package actor PortWatch {
             isDue = false
             await seeds?.keep(only: guests.seeds)
             if let command = await look(at: guests) { send(command) }
-        } while await NetworkKeeper.wait(Self.pause)
+        } while await Cadence.wait(Self.pause)
     }
 
     /// - Returns: the report that is due.

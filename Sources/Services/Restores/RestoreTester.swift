@@ -41,15 +41,10 @@ package struct RestoreTester: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask {
                 var began: [TaskID: MonotonicInstant] = [:]
-                while await Self.hasWaited(Self.watchPause) { await watch(&began) }
+                while await Cadence.wait(Self.watchPause) { await watch(&began) }
             }
-            group.addTask { while await Self.hasWaited(Self.planPause) { await beginDueTest() } }
+            group.addTask { while await Cadence.wait(Self.planPause) { await beginDueTest() } }
         }
-    }
-
-    private static func hasWaited(_ time: Duration) async -> Bool {
-        do { try await Task.sleep(for: time) } catch { return false }
-        return true
     }
 
     /// - Parameter began: the times at which this server first saw each copy.

@@ -95,7 +95,7 @@ struct AgentLeases {
                     hasFailed = true
                 }
             }
-            do { try await Task.sleep(for: .seconds(1)) } catch { return }
+            guard await Cadence.wait(.seconds(1)) else { return }
         }
     }
 

@@ -41,6 +41,7 @@ struct AgentProcess {
     let pages: (any PageSource)?
     private let log = Logger(label: "ovm.agent")
     private let crashes: CrashRecord
+    private let watch: LoopWatch
     private let store = MetricStore(
         SQLitePoolStorage.countedMetrics + PeerNetwork.countedMetrics + MeasuredHypervisor.countedMetrics + PoolAPI.countedMetrics
             + LoopWatch.countedMetrics)
@@ -49,6 +50,7 @@ struct AgentProcess {
         self.directory = directory
         self.pages = pages
         crashes = CrashRecord(file: directory.crashFile)
+        watch = LoopWatch(store)
     }
 
     /// Runs until the agent has stopped.
@@ -85,10 +87,8 @@ struct AgentProcess {
     private func run(_ configuration: AgentConfiguration) async throws {
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding(), factory: store)
         // The agent and its peers have this loop to themselves. Clients use other threads, so that they cannot delay a heartbeat.
-        let watch = LoopWatch(store)
         let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1, metricsDelegate: watch)
         loops.next().execute { ProcessSettings.preferThisThread() }
-        watch.watch(loops.next())
         let runs = RunCounter(of: directory)
         do {
             // This comes after the storage was opened, because the mark of a failed disk has a different remedy.
@@ -233,8 +233,7 @@ struct AgentProcess {
     /// Copies the server's name from the pool to agent.json. Errors that come before the pool's state is read name the server by that file.
     private func followName(of configuration: AgentConfiguration, _ pool: any PoolGateway) async {
         var known = configuration.name
-        while true {
-            do { try await Task.sleep(for: .seconds(2)) } catch { return }
+        while await Cadence.wait(.seconds(2)) {
             let read = await pool.read(.stale) { state, _ in state.servers[ServerID(configuration.server)]?.name.text }
             guard case .value(let name?, _) = read, name != known else { continue }
             known = name
@@ -361,7 +360,7 @@ struct AgentProcess {
             holder: leases.makeHolder(), slots: leases.slots)
         ports.power = power
         ports.backups = backups
-        return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
+        return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, watch: watch, log: log)
     }
 }
 
