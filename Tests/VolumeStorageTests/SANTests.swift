@@ -37,6 +37,22 @@ struct SANTests {
         #expect(try san.lun.read(limit: 8_192) == before)
     }
 
+    @Test("a look needs LVM only after a change of the metadata")
+    func looksWithoutLVM() throws {
+        try prepare(with: "web")
+        var settings = second.settings
+        settings.lvm = "/nonexistent"
+        let withoutLVM = SANEngine(place: san.place, pool: second.pool, settings: settings, lock: second.lock, cache: second.cache)
+        let before = try second.look()
+
+        let unchanged = try withoutLVM.look()
+        try san.putForeign("other", bytes: 4 << 20)
+
+        #expect(before != nil && unchanged == before)
+        #expect(throws: StorageStop.self) { try withoutLVM.look() }
+        #expect(try second.look() != before)
+    }
+
     @Test("a volume has only cleared extents, and another server follows its growth and its end")
     func growsByClearedExtents() throws {
         try prepare(with: "web", "neighbour")

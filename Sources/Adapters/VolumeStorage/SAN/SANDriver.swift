@@ -6,6 +6,7 @@ import Synchronization
 final class SANDriver: StorageDriver {
     private struct Memory {
         var source: StorageSource
+        let cache = GroupCache()
         var mostPaths = 0
         /// While a path works, the search for the others waits until this time.
         var nextSearch = MonotonicInstant.zero
@@ -27,7 +28,8 @@ final class SANDriver: StorageDriver {
     }
 
     func engine(for place: RepositoryPlace) -> any StorageEngine {
-        SANEngine(place: place, pool: pool, settings: settings, lock: lock(of: place.location))
+        let cache = luns.withLock { $0[place.location]?.cache } ?? GroupCache()
+        return SANEngine(place: place, pool: pool, settings: settings, lock: lock(of: place.location), cache: cache)
     }
 
     private func lock(of wwid: String) -> MetadataLock { MetadataLock(location: wwid, port: locks, folder: settings.runFolder) }

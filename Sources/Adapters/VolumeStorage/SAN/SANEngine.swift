@@ -13,6 +13,7 @@ struct SANEngine: StorageEngine {
     let pool: PoolID
     let settings: VolumeStorageSettings
     let lock: MetadataLock
+    var cache = GroupCache()
 
     private var devices: LUNDevices { LUNDevices(wwid: place.location, settings: settings) }
     private var maker: String { "\(pool).\(settings.server.number)" }
@@ -58,7 +59,7 @@ struct SANEngine: StorageEngine {
 
     func look() throws(StorageStop) -> RepositorySighting? {
         let former = devices.sizes
-        guard devices.mapper.device(ofLUN: place.location) != nil, let group = try metadata().group() else { return nil }
+        guard devices.mapper.device(ofLUN: place.location) != nil, let group = try cache.group(of: metadata()) else { return nil }
         try devices.update(former, from: group)
         guard group.identity == place.identity, group.owner == pool, let slots = group[SlotVolume.name] else { return nil }
         if !devices.isActive(slots) { try devices.activate(slots, of: group, as: slots.name) }
