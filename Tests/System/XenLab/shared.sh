@@ -39,9 +39,10 @@ if [ -z "${OVM_IN_LABORATORY:-}" ]; then
   exit
 fi
 
-# The witness has the real clock, so the servers need it too. They get long times instead of SLOWDOWN.
-export MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=1 TRANSLATION_CACHE=512 DOM0_ARGUMENTS="net.ifnames=0 cryptomgr.notests"
-LEASE=${LEASE:-patient} HEARTBEAT=${HEARTBEAT:-1000} ELECTION=${ELECTION:-8000} BOUND=${BOUND:-13000}
+export MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-4} TRANSLATION_CACHE=1024
+# A guest of a busy server would spend all its time on 250 timer interrupts a second. These are the least nanoseconds between two of them.
+export XEN_ARGUMENTS=timer_slop=5000000 DOM0_ARGUMENTS="xen_timer_slop=12000000 net.ifnames=0 cryptomgr.notests"
+LEASE=${LEASE:-20s} HEARTBEAT=${HEARTBEAT:-1000} ELECTION=${ELECTION:-5000} PATIENCE=${PATIENCE:-900} BOUND=${BOUND:-13000}
 # agent-steps.sh would refuse servers that run already.
 servers=
 . "$(dirname "$0")/agent-steps.sh"
@@ -63,7 +64,7 @@ name = "one"
 type = "pvh"
 kernel = "/img/vmlinux"
 ramdisk = "/img/guest.cpio.gz"
-extra = "console=hvc0 quiet mitigations=off norandmaps cryptomgr.notests rdinit=/guest"
+extra = "console=hvc0 quiet mitigations=off norandmaps cryptomgr.notests xen_timer_slop=40000000 rdinit=/guest"
 memory = 112
 CONFIGURATION
 

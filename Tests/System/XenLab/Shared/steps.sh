@@ -82,11 +82,15 @@ pack() {
 restart_agent() { in_dom0 "-$1" "systemctl kill ovm-lease-holder || true; systemctl restart ovm-agent"; }
 restart_witness() {
   kill_daemon witness
-  daemon witness "$SHARE/package/usr/bin/ovm" agent run --data "$work/witness"
+  gcc -shared -fPIC -DSLOWDOWN="$SLOWDOWN" -o "$work/slow-clock.so" Shared/slow-clock.c
+  daemon witness env "LD_PRELOAD=$work/slow-clock.so" "$SHARE/package/usr/bin/ovm" agent run --data "$work/witness"
 }
 token() { pool pool token create -o json | value 'd["results"][0]["token"]'; }
+# The wall clock of a slow server falls behind, and a join needs the right time.
+set_clock() { in_dom0 "-$1" "date -s @$EPOCHSECONDS" >/dev/null; }
 # enters SERVER COMMAND: bootstraps or joins, and starts the agent.
 enters() {
+  on_both set_clock
   in_dom0 "-$1" "ovm pool $2 --address 10.77.0.$1:8899 --query 10.77.0.$1:4443 --no-start"
   slow_down "$1"
   in_dom0 "-$1" "systemctl enable --no-reload ovm-agent; systemctl start ovm-agent; sync"
@@ -101,6 +105,7 @@ second_joins() {
   until_true $PATIENCE "reachable 2"
 }
 witness_joins() {
+  set_clock 1
   token | "$program" pool join --witness --server-name witness --address $witness:8899 --query $witness:4443 --data "$work/witness" --no-start
   sed -i "1s/^{/{\"timing\": {\"heartbeatMilliseconds\": $HEARTBEAT, \"electionMilliseconds\": $ELECTION},/" "$work/witness/agent.json"
   restart_witness
@@ -139,10 +144,9 @@ local_folder() {
 
 # writes: waits for the guest's next block, and notes it as acknowledged.
 writes() {
-  in_dom0 "-$(place one)" "last() { grep -ahsE 'GUEST (count=.*M|has an)' \"\$(console one)\" | tail -1; }
-    before=\$(last)
-    until now=\$(last); [[ \$now != \"\$before\" || \$now = *error* ]]; do sleep 3; done
-    echo \$now" | tee "$work/last"
+  in_dom0 "-$(place one)" 'logs=(/var/log/xen/console/guest-one{,--incoming}.log)
+    [[ $(cat "${logs[@]}" 2>/dev/null) != *"GUEST has an"* ]] || { echo "GUEST has an I/O error"; exit; }
+    grep -am1 -E "GUEST (count=.*M|has an)" <(exec tail -qF -n0 "${logs[@]}" 2>/dev/null)' | tee "$work/last"
   grep -q count= "$work/last"
   sed -E 's/.*count=([0-9]+) run=([^ ]+).*/\1 \2/' "$work/last" >>"$work/acknowledged"
 }
