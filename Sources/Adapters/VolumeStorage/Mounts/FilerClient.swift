@@ -6,7 +6,7 @@ import SystemBasics
 
 /// Runs the programs of NFS and SMB for one source.
 struct FilerClient {
-    static let versions = ["4.2", "4.1", "3"]
+    private static let versions = ["4.2", "4.1", "3"]
     private static let outputBytes = 256 << 10
     private static let probePause = Duration.seconds(10)
     /// The programs have one exit status for all faults. These are their words, in lower case.
@@ -47,9 +47,9 @@ struct FilerClient {
 
     // MARK: Mounts
 
-    /// Returns the version of NFS that it has used.
+    /// Returns the version of NFS that it has used. With an empty `version`, that is the newest one that the filer has.
     @discardableResult
-    func mount(at point: String, versions: [String] = FilerClient.versions) throws(ConnectionFailure) -> String {
+    func mount(at point: String, version wanted: String) throws(ConnectionFailure) -> String {
         let common = "hard,nosuid,nodev,noexec" + (port.map { ",port=\($0)" } ?? "")
         guard source.kind == .nfs else {
             let file = try writeCredentials()
@@ -61,7 +61,7 @@ struct FilerClient {
             return ""
         }
         var failures: [ConnectionFailure] = []
-        for version in source.version.isEmpty ? versions : [source.version] {
+        for version in wanted.isEmpty ? Self.versions : [wanted] {
             // The locks of NFS 3 outlive a dead server, and would keep its machines from starting elsewhere.
             let options = "\(common),retry=0,nosharecache,vers=\(version)" + (version == "3" ? ",nolock" : "")
             do throws(ConnectionFailure) {

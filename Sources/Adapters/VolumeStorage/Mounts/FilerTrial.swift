@@ -4,12 +4,13 @@ import PoolModel
 
 /// Tries on mounted storage what the pool will need. It leaves no file.
 struct FilerTrial {
+    private static let sample = [UInt8](repeating: 1, count: 4_096)
+
     let source: StorageSource
     let pool: PoolID
 
     func examine(_ point: String) throws(ConnectionFailure) -> StorageOffer {
-        // All servers try the storage at the same time.
-        let name = ".trial-\(UInt64.random(in: .min ... .max))"
+        let name = Self.newName()
         defer { for ending in ["", ".link", ".clone"] { unlink("\(point)/\(name)\(ending)") } }
         let descriptor = open("\(point)/\(name)", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
@@ -37,17 +38,37 @@ struct FilerTrial {
             offer.content = marker.belongs(to: pool) ? .thisPool : .otherPool
             if offer.content == .otherPool { offer.detail = UniqueIdentifier(marker.pool ?? "")?.description ?? "" }
         }
-        try file.write([UInt8](repeating: 1, count: 4_096))
+        try file.write(Self.sample)
         try file.sync()
         guard source.kind.takesDisks else { return offer }
         _ = try root.link(name, as: name + ".link")
         // NFS does not tell which blocks two clones share.
         let canClone = try CloningTrials.clone(file, to: try root.make(name + ".clone"))
         offer.caveats = canClone ? [.fullReads] : [.fullCopies, .fullReads]
-        guard ovm_bypass_cache(file.descriptor) == 0 else { throw .system("use direct I/O in \(point)", errno) }
-        let block = UnsafeMutableRawBufferPointer.allocate(byteCount: 4_096, alignment: 4_096)
-        defer { block.deallocate() }
-        guard try file.read(into: block, at: 0) == block.count else { throw .system("use direct I/O in \(point)", EIO) }
+        guard Self.hasSample(file) else { throw .system("read its own data with direct I/O in \(point)", EIO) }
         return offer
+    }
+
+    /// False if no file can be written, for example on a full filer.
+    static func readsWrongData(in point: String) -> Bool {
+        let name = newName()
+        defer { unlink("\(point)/\(name)") }
+        do throws(StorageStop) {
+            guard let file = try OpenFolder.open(point)?.make(name) else { return false }
+            try file.write(sample)
+            try file.sync()
+            return !hasSample(file)
+        } catch { return false }
+    }
+
+    /// All servers try the storage at the same time.
+    private static func newName() -> String { ".trial-\(UInt64.random(in: .min ... .max))" }
+
+    /// Reads from the filer, and not from the cache.
+    private static func hasSample(_ file: OpenFile) -> Bool {
+        let block = UnsafeMutableRawBufferPointer.allocate(byteCount: sample.count, alignment: sample.count)
+        defer { block.deallocate() }
+        guard ovm_bypass_cache(file.descriptor) == 0 else { return false }
+        return pread(file.descriptor, block.baseAddress, block.count, 0) == block.count && block.elementsEqual(sample)
     }
 }

@@ -24,7 +24,7 @@ struct MountConnector: StorageConnector {
         } else {
             try point.requireFree(settings)
             try point.make()
-            try client.mount(at: point.path)
+            try client.mount(at: point.path, version: soundVersion(for: client))
         }
         // No cache answers this call, so it waits as long as the filer is silent.
         var space = statvfs()
@@ -61,7 +61,7 @@ struct MountConnector: StorageConnector {
         }
         let point = try temporaryPoint(for: client)
         defer { client.discardMount(point) }
-        let version = try client.mount(at: point)
+        let version = try client.mount(at: point, version: soundVersion(for: client))
         // NFS 4 follows links. `connect` would not recognise such a mount.
         if let made = settings.mountTable.entry(at: point), !client.isSource(of: made) {
             throw ConnectionFailure(fault: .notFound, detail: "the filer calls it \(made.device)")
@@ -95,6 +95,17 @@ struct MountConnector: StorageConnector {
         }
     }
 
+    /// Linux 6.12 reads NFS 4.2 with READ_PLUS, and NFS-Ganesha 4.3 answers that with no data and no error. A server can get such a kernel
+    /// after the pool has stored the version. So each mount of 4.2 is tried first, where nothing else can read it.
+    private func soundVersion(for client: FilerClient) throws(ConnectionFailure) -> String {
+        let stored = client.source.version
+        guard client.source.kind == .nfs, stored.isEmpty || stored == "4.2" else { return stored }
+        let point = try temporaryPoint(for: client)
+        defer { client.discardMount(point) }
+        let version = try client.mount(at: point, version: stored)
+        return version == "4.2" && FilerTrial.readsWrongData(in: point) ? "4.1" : version
+    }
+
     private func temporaryPoint(for client: FilerClient) throws(ConnectionFailure) -> String {
         let scratch = MountScratch(settings)
         for path in scratch.leftovers {
@@ -116,7 +127,7 @@ struct MountConnector: StorageConnector {
         let client = FilerClient(filer, settings, within: Self.searchTime)
         let point = try temporaryPoint(for: client)
         defer { client.discardMount(point) }
-        try client.mount(at: point, versions: ["4.1"])
+        try client.mount(at: point, version: "4.1")
         var devices: Set<dev_t> = []
         var waiting = [""]
         var looks = 0
