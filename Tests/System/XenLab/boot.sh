@@ -133,7 +133,7 @@ await() {
   until grep -aq 'LAB .* READY' "$own.log" 2>/dev/null; do
     running "$id" >/dev/null || { cat "$own.qemu" >&2; tail -5 "$own.log" >&2; refuse "Server $id powered off during the boot."; }
     [ $SECONDS -lt $end ] || { tail -5 "$own.log" >&2; refuse "Server $id was not ready in $TIMEOUT s."; }
-    sleep 0.1
+    sleep 0.5
   done
   until TIMEOUT=20 "$lab/dom0.sh" "$id" true 2>/dev/null; do
     [ $SECONDS -lt $end ] || refuse "Server $id does not answer on its control port."

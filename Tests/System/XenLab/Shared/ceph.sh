@@ -58,6 +58,10 @@ storage_refusals() {
   is_refused "$address" --user ovm --key-file "$work/wrong"
 }
 
+# writes_late SERVER: begins to erase the first blocks through the device of the guest. The guest itself would hang in a read before it writes.
+writes_late() {
+  in_dom0 "-$1" 'setsid -f dd if=/dev/zero of=/dev/mapper/ovm.disk.$(domid one).51712 bs=4k count=1 oflag=direct conv=nocreat &>/dev/null'
+}
 part_late() {
   victim=$(place one)
   # The image has no lock, so Ceph itself blocklists nobody.
@@ -68,7 +72,7 @@ part_late() {
     in_dom0 -$victim "types one wait \"GUEST waits\""
     pool snapshot create one late$round
     ./boot.sh isolate $victim
-    in_dom0 -$victim "types one go \"GUEST continues\""
+    writes_late $victim
     leaves $victim
     settles
     in_dom0 -$victim "grep -v \" 0$\" /sys/block/$device/inflight"'

@@ -81,7 +81,7 @@ with sync_playwright() as playwright:
         executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell"),
         args=["--no-sandbox", "--no-proxy-server", "--ignore-certificate-errors"])
     tab = browser.new_page(reduced_motion="reduce")
-    tab.set_default_timeout(90_000)
+    tab.set_default_timeout(SLOW)
     for step in (log_in, add_storage, create_machine, start_machine):
         try:
             step(tab)
