@@ -183,7 +183,9 @@ backs_up() {
   writes
   pool backup run one --to "$1"
   restore=(backup restore "$(backup_result backup)" --as "$1$round" --repository vms)
-  code=$(refuses /img/vmlinux "${restore[@]}" | grep -oP -e '--confirm \K[0-9a-f]{20}' | tail -1)
+  # A slow server may answer that it has not listed the target yet.
+  until_true $PATIENCE 'refuses /img/vmlinux "${restore[@]}" || ! grep "in time" "$work/refusal"'
+  code=$(grep -oP -e '--confirm \K[0-9a-f]{20}' "$work/refusal" | tail -1)
   pool "${restore[@]}" --confirm "$code"
   is_copy "$1$round"
 }
