@@ -86,8 +86,8 @@ restart_witness() {
   daemon witness env "LD_PRELOAD=$work/slow-clock.so" "$SHARE/package/usr/bin/ovm" agent run --data "$work/witness"
 }
 token() { pool pool token create -o json | value 'd["results"][0]["token"]'; }
-# The wall clock of a slow server falls behind, and a join needs the right time.
-set_clock() { in_dom0 "-$1" "date -s @$EPOCHSECONDS" >/dev/null; }
+# The wall clock of a slow server falls behind, and a join allows 30 s. So the clock gets a lead.
+set_clock() { in_dom0 "-$1" "date -s @$((EPOCHSECONDS + 15))" >/dev/null; }
 # enters SERVER COMMAND: bootstraps or joins, and starts the agent.
 enters() {
   on_both set_clock
