@@ -145,7 +145,7 @@ local_folder() {
 # writes: waits for the guest's next block, and notes it as acknowledged.
 writes() {
   in_dom0 "-$(place one)" 'logs=(/var/log/xen/console/guest-one{,--incoming}.log)
-    [[ $(cat "${logs[@]}" 2>/dev/null) != *"GUEST has an"* ]] || { echo "GUEST has an I/O error"; exit; }
+    if grep -aqs "GUEST has an" "${logs[@]}"; then echo "GUEST has an I/O error"; exit; fi
     grep -am1 -E "GUEST (count=.*M|has an)" <(exec tail -qF -n0 "${logs[@]}" 2>/dev/null)' | tee "$work/last"
   grep -q count= "$work/last"
   sed -E 's/.*count=([0-9]+) run=([^ ]+).*/\1 \2/' "$work/last" >>"$work/acknowledged"
