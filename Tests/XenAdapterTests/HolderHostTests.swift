@@ -43,17 +43,19 @@ struct HolderHostTests {
         #expect(found == Array(repeating: true, count: 7))
     }
 
-    @Test("the interface of a guest is no uplink, also if `vifname` has given it another name", arguments: [true, false])
-    func findsUplinks(hasCarrier: Bool) throws {
+    @Test(
+        "the interface of a guest is no uplink, also if `vifname` has given it another name",
+        arguments: [("up", true), ("unknown", true), ("down", false), ("lowerlayerdown", false)])
+    func findsUplinks(state: String, hasCarrier: Bool) throws {
         let root = "/tmp/ovm-net-\(UUID().uuidString)"
         defer { _ = Self.shell("rm -r \(root)") }
         try #require(
             Self.shell(
                 """
                 mkdir \(root); cd \(root)
-                for port in eth0 vif3.0 web web-emu ovmvx1; do mkdir -p $port/brport; echo 1 > $port/carrier; done
+                for port in eth0 vif3.0 web web-emu ovmvx1; do mkdir -p $port/brport; echo up > $port/operstate; done
                 mkdir web/device eth1; echo backend/vif/4/0 > web/device/nodename; echo 0x1002 > web-emu/tun_flags
-                echo 1 > eth1/carrier; echo \(hasCarrier ? 1 : 0) > eth0/carrier
+                echo up > eth1/operstate; echo \(state) > eth0/operstate
                 """))
 
         #expect(XenHolderHost.hasGuestNetwork(folder: root) == hasCarrier)

@@ -93,6 +93,9 @@ package final class XenHolderHost: HolderHost {
             // The tunnel of a private network has a carrier without any cable.
             return !isOfGuest && !$0.hasPrefix("\(NetworkLimits.devicePrefix)vx") && SystemFile.exists("\(folder)/\($0)/brport")
         }
-        return uplinks.isEmpty || uplinks.contains { SystemFile.text("\(folder)/\($0)/carrier") == "1\n" }
+        // In Linux 6.12, a read of `carrier` spins until it gets the lock of all network devices. With real-time priority, that starves the
+        // owner of the lock. `operstate` needs no such lock. A driver that never reports its link leaves it `unknown`.
+        let states = uplinks.map { SystemFile.text("\(folder)/\($0)/operstate") }
+        return uplinks.isEmpty || states.contains("up\n") || states.contains("unknown\n")
     }
 }
