@@ -128,6 +128,7 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
         let settings = try DomainConfigurationText.parse(built.configuration, file: "vm.cfg").settings
         let filter = try #require(server.filters.withLock { $0.first })
         #expect(result == .done && call.filters == 2 && facts.bridges.map(\.name) == ["shop", "xenbr0"])
+        #expect(facts.ownBridges == ["xenbr0"])
         #expect(
             settings.interfaces.map { [$0.bridge, $0.script, $0.vlan] } == [
                 ["ovmbr1", "/hook", nil], ["xenbr0", "/hook", nil], ["ovmbr1", "own", nil],

@@ -103,7 +103,8 @@ import WireFormat
         parts.machines.append(machine)
         parts.nextMachine += 1
         parts.accounts[0].keys = ["a"]
-        parts.servers[0].facts = WireSamples.facts.offering([], except: [NetworkFault(network: name, cause: "No.")])
+        let bridge = NetworkBridge(name: "gone", cards: [], isNetwork: true)
+        parts.servers[0].facts = WireSamples.facts.offering([bridge], except: [NetworkFault(network: name, cause: "No.")])
         let state = try PoolState(restoring: parts)
 
         #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).parts == state.parts)

@@ -105,6 +105,7 @@ extension WireFacts {
             .with {
                 $0.name = bridge.name
                 $0.cards = bridge.cards
+                $0.isNetwork = bridge.isNetwork
             }
         }
         storageRoots = facts.storageRoots.map { root in
@@ -143,7 +144,7 @@ extension WireFacts {
                 NetworkInterfaceCard(
                     name: card.name, speed: KilobitsPerSecond(try WireField.amount(card.kilobitsPerSecond, "card.kilobits_per_second")))
             },
-            bridges: bridges.map { NetworkBridge(name: $0.name, cards: $0.cards) },
+            bridges: bridges.map { NetworkBridge(name: $0.name, cards: $0.cards, isNetwork: $0.isNetwork) },
             storageRoots: try storageRoots.converted { (root) throws(WireError) in
                 StorageRoot(
                     path: root.path, isShared: root.isShared,

@@ -51,10 +51,13 @@ package struct NetworkBridge: Hashable, Sendable {
     package let name: String
     /// Names of `NetworkInterfaceCard`s of the same server.
     package let cards: [String]
+    /// Whether the name is that of a network of the pool, and of no device. The pool may have deleted that network since the report.
+    package let isNetwork: Bool
 
-    package init(name: String, cards: [String]) {
+    package init(name: String, cards: [String], isNetwork: Bool = false) {
         self.name = name
         self.cards = cards
+        self.isNetwork = isNetwork
     }
 }
 
@@ -151,6 +154,9 @@ package struct ServerFacts: Hashable, Sendable {
         facts.repositories = repositories.sorted { $0.identity < $1.identity }
         return facts
     }
+
+    /// The names of the bridges that the server has without the pool.
+    package var ownBridges: [String] { bridges.filter { !$0.isNetwork }.map(\.name) }
 
     /// Returns the same facts with other bridges.
     package func offering(_ bridges: [NetworkBridge], except faults: [NetworkFault]) -> ServerFacts {

@@ -217,8 +217,8 @@ extension PoolView {
     /// The bridge that most servers have; the first one by name if there are several. Nil if no server has reported one.
     package var commonBridge: String? {
         var counts: [String: Int] = [:]
-        for bridge in activeServers.flatMap({ $0.facts?.bridges ?? [] }) { counts[bridge.name, default: 0] += 1 }
-        return counts.filter { !isNetworkOnly($0.key) }.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+        for bridge in activeServers.flatMap({ $0.facts?.ownBridges ?? [] }) { counts[bridge, default: 0] += 1 }
+        return counts.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
     }
 
 }

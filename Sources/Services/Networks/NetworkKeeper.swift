@@ -98,7 +98,8 @@ package actor NetworkKeeper {
         var (bridges, faults) = states == nil ? former : ([], [])
         for (name, state) in states ?? [:] {
             switch state {
-            case .ready(_, let cards, _): bridges.append(NetworkBridge(name: name.text, cards: cards))
+            case .ready(let device, let cards, _):
+                bridges.append(NetworkBridge(name: name.text, cards: cards, isNetwork: device != name.text))
             case .failed(let cause): faults.append(NetworkFault(network: name, cause: cause))
             }
         }
@@ -109,12 +110,17 @@ package actor NetworkKeeper {
 
     /// Returns the bridge of a network on this server. It waits for a network that the agent has not looked at yet.
     func bridge(of network: Network) async throws(NetworkError) -> String {
-        for _ in 0..<40 where states?[network.name] == nil { guard await Cadence.wait(Self.pause) else { break } }
-        switch states?[network.name] {
+        for _ in 0..<40 where state(of: network) == nil { guard await Cadence.wait(Self.pause) else { break } }
+        switch state(of: network) {
         case .ready(let bridge, _, _): return bridge
         case .failed(let cause): throw NetworkError("Network \(network.name) is not ready on this server. \(cause)")
         case nil: throw NetworkError("The server has not set up network \(network.name) yet. Try again.")
         }
+    }
+
+    /// A deleted network may have had the same name. Its bridge leads to another VLAN.
+    private func state(of network: Network) -> NetworkState? {
+        networks.contains { $0.id == network.id } ? states?[network.name] : nil
     }
 }
 

@@ -10,7 +10,7 @@ extension PoolView {
     package var networksAndBridges: [Network] {
         let defined = networks
         guard isComplete else { return defined }
-        var names = Set(activeServers.flatMap { $0.facts?.bridges ?? [] }.map(\.name))
+        var names = Set(activeServers.flatMap { $0.facts?.ownBridges ?? [] })
         names.subtract(defined.flatMap { [$0.name.text, $0.device] })
         return defined + names.compactMap(NetworkName.init).sorted().map { Network(id: NetworkID(0), name: $0, kind: .bridge($0)) }
     }

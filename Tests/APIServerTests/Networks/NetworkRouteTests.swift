@@ -55,6 +55,25 @@ import Testing
         #expect(found.elements.map(\.name) == ["web.1"] && byMAC.elements == found.elements)
     }
 
+    @Test("a deleted network is no bridge, although the servers still report it")
+    func deletedNetwork() async throws {
+        for server in await scene.gateway.state.activeServers {
+            let facts = try #require(server.facts)
+            let ready = facts.offering(facts.bridges + [NetworkBridge(name: "shop", cards: [], isNetwork: true)], except: [])
+            await scene.gateway.apply(.serverFacts(server: server.id, session: server.session, ready), .server(server.id))
+        }
+        try #require(try await scene.send("DELETE", "/v1/networks/shop").status == 200)
+
+        _ = try await storage.createMachine(#"{"name": "a", "memoryMiB": 64, "disks": [{"sizeMiB": 9}]}"#)
+        let shown = try await scene.send("GET", "/v1/networks/shop")
+        _ = try await scene.send("POST", "/v1/networks", #"{"name": "shop", "kind": "vlan", "vlan": 30}"#)
+
+        let uplink = try #require(NetworkName("xenbr0"))
+        let kind = await scene.gateway.state.networks["shop"]?.kind
+        #expect(shown.status == 404 && kind == .vlan(30, uplink: uplink))
+        #expect(try await machine("a").requirements.interfaces.map(\.bridge) == ["xenbr0"])
+    }
+
     @Test("a cloud image without a key gets a warning")
     func warnsWithoutKey() async throws {
         #expect(try await storage.createMachine(#"{"name": "a", "template": "base"}"#).machine.notes?.count == 1)

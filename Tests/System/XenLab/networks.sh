@@ -163,8 +163,7 @@ if wants dhcp; then
   step "it renews them without an agent" 'kill_agent 2; renews; start_agent 2; until_true $PATIENCE "pool network check shop"'
   step "dnsmasq comes back after a kill" 'in_dom0 -2 "old=\$(cat /sys/class/net/ovmdh*/ifindex); kill -KILL \$(pidof dnsmasq)
       for index in \$old; do until_true $PATIENCE \"! grep -qsx \$index /sys/class/net/*/ifindex\"; done"; serves 2; renews'
-  step "the guest is removed" 'pool vm stop plain --force; pool vm delete plain --yes; pool network delete inner
-    for id in $servers; do until_true $PATIENCE "! pool server show xen$id | grep -w inner"; done'
+  step "the guest is removed" 'pool vm stop plain --force; pool vm delete plain --yes; pool network delete inner'
 fi
 
 if wants cables; then

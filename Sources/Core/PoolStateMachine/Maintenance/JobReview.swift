@@ -135,7 +135,8 @@ struct JobReview {
             root.isShared && !facts.storageRoots.contains { $0.isShared && ($0.path == root.path || $0.identity ?? "" == root.identity) }
         }
         // Programs make and remove bridges without a card at any time.
-        let bridges = former.bridges.filter { bridge in !bridge.cards.isEmpty && !facts.bridges.contains { $0.name == bridge.name } }
+        let lasting = former.bridges.filter { !$0.cards.isEmpty && (!$0.isNetwork || state.networks[$0.name] != nil) }
+        let bridges = lasting.filter { bridge in !facts.bridges.contains { $0.name == bridge.name } }
         return repositories.sorted { $0.id < $1.id }.map(\.name.text) + roots.map(\.path) + bridges.map(\.name)
     }
 }

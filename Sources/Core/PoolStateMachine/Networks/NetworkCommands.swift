@@ -9,7 +9,7 @@ enum NetworkCommands {
         case .change(let name, let change):
             if let network = state.networks[name.text] {
                 try store(network, changedBy: change, &state)
-            } else if state.activeServers.contains(where: { $0.facts?.bridges.contains { $0.name == name.text } == true }) {
+            } else if state.activeServers.contains(where: { $0.facts?.ownBridges.contains(name.text) == true }) {
                 try store(try NetworkReview(state).new(name, .bridge(name)), changedBy: change, &state)
             } else {
                 throw Refused(.networkNotFound, .noSuchNetwork(network: name))
@@ -120,7 +120,7 @@ private struct NetworkReview {
 
     private func hasDevice(_ name: NetworkName) -> Bool {
         state.activeServers.compactMap(\.facts).contains { facts in
-            facts.bridges.contains { $0.name == name.text } || facts.cards.contains { $0.name == name.text }
+            facts.ownBridges.contains(name.text) || facts.cards.contains { $0.name == name.text }
         }
     }
 

@@ -15,9 +15,6 @@ extension PoolView {
         return network
     }
 
-    /// Whether a name in the facts of a server is that of a network, and not that of the server's own bridge.
-    package func isNetworkOnly(_ name: String) -> Bool { state.networks[name].map { $0.device != name } == true }
-
     /// The number of addresses that interfaces have in a range.
     package func usedAddresses(of range: AddressRange, in network: Network) -> Int {
         state.machines.addresses.count(in: range, of: network.names)
@@ -39,7 +36,7 @@ extension PoolView {
     /// Whether any server has a bridge of this name, or the pool a network. True while no server has reported its bridges.
     package func knows(network name: String) -> Bool {
         let reports = state.activeServers.compactMap(\.facts)
-        return reports.isEmpty || state.networks[name] != nil || reports.contains { $0.bridges.contains { $0.name == name } }
+        return reports.isEmpty || state.networks[name] != nil || reports.contains { $0.ownBridges.contains(name) }
     }
 
     /// The addresses of the servers that could be in a network.
