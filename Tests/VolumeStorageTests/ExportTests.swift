@@ -42,6 +42,7 @@ struct ExportTests {
             addresses: [0x00_16_3E_00_00_0A, 0], isUEFI: true)
         hardware.guest = ExportedGuest(
             uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop", "a<b"], domainType: .pvh)
+        hardware.guest?.unplugged = [false, true]
         let devices = ["xvda", "xvde"].prefix(disks.count).map { ExportedDisk(device: $0, volume: VolumeID(1)) }
         return .export(scene.volume("exports/file", number: 2), from: disks, ExportRecipe(format, disks: devices, hardware: hardware))
     }
@@ -76,6 +77,7 @@ struct ExportTests {
         let machine = try #require(contents.machines.first)
         #expect(machine.memory.count == 1_536 && machine.virtualCPUs == 3 && machine.interfaces.map(\.network) == ["shop", "a_b"])
         #expect(machine.uuid == UniqueIdentifier(high: 1, low: 2) && machine.system == .windows && machine.omissions.isEmpty)
+        #expect(machine.interfaces.map(\.isUnplugged) == [false, true])
         #expect(machine.domainType == .pvh && machine.devices == ["xvda", "xvde"])
         #expect(contents.members.map(\.size) == disks.map(\.size))
     }

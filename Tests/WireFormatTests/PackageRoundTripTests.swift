@@ -28,6 +28,7 @@ struct PackageRoundTripTests {
         let command = PoolCommand.storageReported(TaskID(7), server: ServerID(3), session: SessionNumber(1), attempt: 1, .done(findings))
         var export = ExportRequest(.ova, disks: [], to: .numbered(RepositoryID(1)))
         export.guest = ExportedGuest(uuid: UniqueIdentifier(high: 1, low: 2), system: .windows, networks: ["shop"], domainType: .pv)
+        export.guest?.unplugged = [true]
         let needs = MachineRequirements(domainType: .hvm, memory: Mebibytes(64), virtualCPUs: 1, interfaces: [], disks: [])
         let change = TemplateChange(
             name: try #require(TemplateName("erp")), description: "ä",

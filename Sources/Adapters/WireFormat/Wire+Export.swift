@@ -43,13 +43,16 @@ extension WireExportedGuest {
         uuid = WireUuid(guest.uuid)
         system = guest.system?.rawValue ?? ""
         networks = guest.networks
+        unplugged = guest.unplugged
         domainType = guest.domainType.rawValue
     }
 
     fileprivate var model: ExportedGuest {
-        ExportedGuest(
+        var guest = ExportedGuest(
             uuid: uuid.model, system: GuestSystem(rawValue: system), networks: networks,
             domainType: DomainType(rawValue: domainType) ?? .hvm)
+        guest.unplugged = unplugged
+        return guest
     }
 }
 

@@ -50,6 +50,8 @@ package struct ExportedGuest: Hashable, Sendable {
     package let system: GuestSystem?
     /// The network of each interface.
     package let networks: [String]
+    /// For each interface, whether it is unplugged.
+    package var unplugged: [Bool] = []
     package let domainType: DomainType
 
     package init(uuid: UniqueIdentifier, system: GuestSystem?, networks: [String], domainType: DomainType = .hvm) {

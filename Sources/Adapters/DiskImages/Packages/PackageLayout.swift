@@ -170,7 +170,8 @@ package struct PackageLayout: Sendable {
                 ["AddressOnParent": "\(Self.connections[place])", "HostResource": "ovf:/disk/disk\(index + 1)", "Parent": "\(parent)"])
         }
         for (index, address) in hardware.addresses.enumerated() {
-            var properties = ["AutomaticAllocation": "true", "Connection": network(index), "ResourceSubType": "E1000"]
+            let isConnected = hardware.guest?.unplugged.dropFirst(index).first != true
+            var properties = ["AutomaticAllocation": "\(isConnected)", "Connection": network(index), "ResourceSubType": "E1000"]
             let octets = (0..<6).reversed().map { Hexadecimal.encode([UInt8(truncatingIfNeeded: address >> (8 * UInt64($0)))]) }
             if address != 0 { properties["Address"] = octets.joined(separator: ":") }
             add("Network interface \(index + 1)", type: 10, properties)

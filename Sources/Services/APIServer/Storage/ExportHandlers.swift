@@ -33,6 +33,7 @@ struct ExportHandlers: Handlers {
                 let networks = machine.requirements.interfaces.map(\.bridge)
                 export.guest = ExportedGuest(
                     uuid: machine.uuid, system: settings.system, networks: networks, domainType: machine.requirements.domainType)
+                export.guest?.unplugged = machine.requirements.interfaces.map(\.settings.isUnplugged)
             }
             return .machine(.numbered(machine.id), .export(export))
         }.document
