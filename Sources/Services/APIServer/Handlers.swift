@@ -2,6 +2,7 @@ import PoolModel
 import AgentCore
 import AgentPorts
 import APIDocuments
+import PoolRequests
 
 /// The functions that answer the requests about one resource. A struct lists them in its `routes`, and `PoolAPI.routes` lists the structs.
 protocol Handlers: Sendable {
@@ -32,6 +33,24 @@ struct Reply<Document: Encodable>: Sendable {
 
     /// Creates an answer that the client has requested instead of the document, such as a stream.
     init(otherwise plain: APIReply) { self.plain = plain }
+}
+
+extension Reply where Document: Sendable {
+    init(spliced reply: Reply<SplicedDocument<Document>>) { plain = reply.plain }
+}
+
+extension APIJSON {
+    /// Encodes one part of an answer.
+    static func part(_ document: some Encodable) throws(APIRefusal) -> [UInt8] {
+        do {
+            return try bytes(of: document)
+        } catch {
+            // This cannot happen, because our own documents can always be encoded.
+            throw APIRefusal(
+                .internalError, cause: "Internal error: a part of the pool's state could not be encoded.",
+                remedy: "Report this error, and attach the agent's log.")
+        }
+    }
 }
 
 extension APIReply {

@@ -19,6 +19,7 @@ package final class PoolAPI: Sendable {
     let clock: any ClockPort
     let streams: ConcurrencyLimit
     let mirrors = LiveMirrors()
+    let machineRows = MachineRows()
     let readyTimeout: Duration
     let rateLimiter: ClientRateLimiter
     let monitoring: APIMonitoring

@@ -29,7 +29,7 @@ extension MachineDocument {
             }, leftoversOn: machine.leftovers.isEmpty ? nil : machine.leftovers.map { state.name(of: $0.server) },
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
-            locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
+            locked: machine.isLocked, owner: state.ownerName(of: machine), group: state.groupName(of: machine)?.text)
         waitsForDisks = state.awaitedRepositories(of: machine).isEmpty ? nil : true
         protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true)
         (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)
@@ -46,6 +46,24 @@ extension MachineDocument {
         reservedAddresses = reserved.isEmpty ? nil : reserved.map(\.description)
         sshUser = machine.cloudInit.flatMap { $0.keys.isEmpty ? nil : $0.user }
         (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
+    }
+}
+
+/// All that the short document of a machine takes from other objects. A new fact of that kind belongs here too, or lists show an old value.
+package struct BorrowedNames: Equatable, Sendable {
+    /// Stands for the names of the servers.
+    private let membersChangedAt: LogIndex
+    private let owner: String?
+    private let group: GroupName?
+
+    /// Nil if the document also shows a trouble that depends on other objects.
+    package init?(_ machine: VirtualMachine, _ state: PoolView) {
+        guard machine.awaitedStart == nil, state.sightings(of: machine).isEmpty, state.awaitedRepositories(of: machine).isEmpty else {
+            return nil
+        }
+        membersChangedAt = state.membersChangedAt
+        owner = state.ownerName(of: machine)
+        group = state.groupName(of: machine)
     }
 }
 

@@ -40,6 +40,16 @@ extension PoolView {
     /// The name of the account that owns a machine. Everybody who sees the machine sees it, as in the machine's events.
     package func ownerName(of machine: VirtualMachine) -> String? { machine.owner.flatMap { state.accounts[$0]?.name } }
 
+    /// Nil if the machine has no group, or if the reader does not see that group.
+    package func groupName(of machine: VirtualMachine) -> GroupName? {
+        guard let id = machine.group else { return nil }
+        switch visibility {
+        case .everything: return state.groups[id]?.name
+        case .some(_, let own): return own.contains(id) ? state.groups[id]?.name : nil
+        case .nothing: return nil
+        }
+    }
+
     /// The unmanaged domains of a machine, as last reported, by server number.
     package func sightings(of machine: VirtualMachine) -> [MachineSighting] { state.sightings(of: machine.id) }
 

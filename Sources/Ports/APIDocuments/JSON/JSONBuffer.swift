@@ -15,6 +15,8 @@ struct JSONBuffer: ~Copyable {
         text.withUTF8 { append(UnsafeRawBufferPointer($0)) }
     }
 
+    mutating func append(encoded json: [UInt8]) { json.withUnsafeBytes { append($0) } }
+
     mutating func append(digitsOf number: UInt64) {
         if number >= 10 { append(digitsOf: number / 10) }
         extend(by: 1)[0] = UInt8(ascii: "0") + UInt8(number % 10)

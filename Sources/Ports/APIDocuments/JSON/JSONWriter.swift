@@ -66,6 +66,17 @@ final class JSONWriter {
         text.append(plain: digits.hasSuffix(".0") ? String(digits.dropLast(2)) : digits)
     }
 
+    /// Writes a list whose elements are JSON already.
+    func write(encoded elements: [[UInt8]]) {
+        text.append(sign: "[")
+        for element in elements {
+            text.append(encoded: element)
+            text.append(sign: ",")
+        }
+        if !elements.isEmpty { text.removeLast() }
+        text.append(sign: "]")
+    }
+
     private func write(texts: [String]) {
         text.append(sign: "[")
         for element in texts {

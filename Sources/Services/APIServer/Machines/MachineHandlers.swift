@@ -23,10 +23,12 @@ struct MachineHandlers: Handlers {
     func listMachines(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<MachineDocument>> {
         let page = try ListPage(request) { VirtualMachineName($0) }
         let selection = try MachineSelection(request)
-        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+        let reply = try await reads.answerAside(request) { state, _ throws(APIRefusal) -> SplicedDocument<Page<MachineDocument>> in
             let (machines, next) = page.cut(try selection.machines(of: state)) { $0.machine.name }
-            return Page(machines.map { MachineDocument($0.machine, state, isComplete: false) }, next: next?.text)
+            let rows = try machines.map { (stored) throws(APIRefusal) in try api.machineRows.json(of: stored, state) }
+            return SplicedDocument(Page<MachineDocument>([], next: next?.text), key: MachineDocument.listKey, elements: rows)
         }
+        return Reply(spliced: reply)
     }
 
     func showMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {

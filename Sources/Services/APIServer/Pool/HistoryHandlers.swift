@@ -35,11 +35,13 @@ struct HistoryHandlers: Handlers {
             base = try await reads.span(from: index, through: index, seenBy: try await callers.reader(of: request).visibility).after
         }
         guard let index = page.after?.index ?? asked, asked != nil || index != state.appliedIndex else {
-            return Reply(try PoolStateDocument(state, page, base: base, master: master, firstKept: nil), present, consistency)
+            let document = try SplicedDocument<PoolStateDocument>(state, page, base: base, master: master, firstKept: nil)
+            return Reply(spliced: Reply(document, present, consistency))
         }
         try PoolReads.require(index, upTo: state.appliedIndex)
         let span = try await reads.span(from: index, through: index, seenBy: try await callers.reader(of: request).visibility)
-        return Reply(try PoolStateDocument(span.after, page, base: base, master: nil, firstKept: span.firstKept), present, consistency)
+        let document = try SplicedDocument<PoolStateDocument>(span.after, page, base: base, master: nil, firstKept: span.firstKept)
+        return Reply(spliced: Reply(document, present, consistency))
     }
 
     /// Shows the changes between two indexes, with originators and reasons.

@@ -81,7 +81,8 @@ private struct PoolStateParts {
     private let page: PoolStatePage
     private let index: LogIndex
     private(set) var servers: [ServerDocument] = []
-    private(set) var machines: [MachineDocument] = []
+    /// The JSON of each machine.
+    private(set) var machines: [[UInt8]] = []
     private(set) var rules: [RuleDocument] = []
     private(set) var tags: [MachineTagDocument] = []
     private var last: PoolStateCursor?
@@ -93,7 +94,7 @@ private struct PoolStateParts {
     var next: String? { isFull ? last?.text : nil }
 
     /// - Parameter shown: the virtual machines of all pages, ordered by name.
-    init(_ state: PoolView, _ shown: [VirtualMachine], _ page: PoolStatePage, master: ServerID?) throws(APIRefusal) {
+    init(_ state: PoolView, _ shown: [StoredMachine], _ page: PoolStatePage, master: ServerID?) throws(APIRefusal) {
         self.page = page
         index = state.appliedIndex
         for section in PoolStateSection.allCases where !isFull && section >= page.after?.section ?? .server {
@@ -109,29 +110,30 @@ private struct PoolStateParts {
     private mutating func addServers(_ state: PoolView, _ master: ServerID?) throws(APIRefusal) {
         for server in state.activeServers.sorted(by: { $0.name < $1.name }) where isWanted(.server, server.name.text) {
             let document = ServerDocument(server, state, master: master)
-            guard admit(.server, server.name.text, bytes: try Self.size(of: document)) else { return }
+            guard admit(.server, server.name.text, bytes: try APIJSON.part(document).count) else { return }
             servers.append(document)
         }
     }
 
-    private mutating func addMachines(_ shown: [VirtualMachine], _ state: PoolView) throws(APIRefusal) {
-        for machine in shown where isWanted(.vm, machine.name.text) {
-            let document = MachineDocument(machine, state, isComplete: false)
-            guard admit(.vm, machine.name.text, bytes: try Self.size(of: document)) else { return }
-            machines.append(document)
+    private mutating func addMachines(_ shown: [StoredMachine], _ state: PoolView) throws(APIRefusal) {
+        for stored in shown where isWanted(.vm, stored.machine.name.text) {
+            let json = try APIJSON.part(MachineDocument(stored.machine, state, isComplete: false))
+            guard admit(.vm, stored.machine.name.text, bytes: json.count) else { return }
+            machines.append(json)
         }
     }
 
     private mutating func addRules(_ state: PoolView) throws(APIRefusal) {
         for rule in state.rulesInOrder where isWanted(.rule, rule.definition.name.text) {
             let document = RuleDocument(rule, state, isComplete: false)
-            guard admit(.rule, rule.definition.name.text, bytes: try Self.size(of: document)) else { return }
+            guard admit(.rule, rule.definition.name.text, bytes: try APIJSON.part(document).count) else { return }
             rules.append(document)
         }
     }
 
-    private mutating func addTags(of shown: [VirtualMachine]) {
-        for machine in shown where !machine.tags.isEmpty {
+    private mutating func addTags(of shown: [StoredMachine]) {
+        for stored in shown where !stored.machine.tags.isEmpty {
+            let machine = stored.machine
             let name = machine.name.text
             // Machines before the cursor are skipped without a look at their tags.
             if let after = page.after, after.section == .tag, after.name != name, !after.isBefore(.tag, name) { continue }
@@ -164,20 +166,9 @@ private struct PoolStateParts {
         last = PoolStateCursor(index: index, section: section, name: name, key: key)
         return true
     }
-
-    private static func size(of document: some Encodable) throws(APIRefusal) -> Int {
-        do {
-            return try APIJSON.bytes(of: document).count
-        } catch {
-            // This cannot happen, because our own documents can always be encoded.
-            throw APIRefusal(
-                .internalError, cause: "Internal error: a part of the pool's state could not be encoded.",
-                remedy: "Report this error, and attach the agent's log.")
-        }
-    }
 }
 
-extension PoolStateDocument {
+extension SplicedDocument<PoolStateDocument> {
     /// - Parameter base: a state that the client has. The document omits the machines that are the same there.
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
@@ -187,19 +178,21 @@ extension PoolStateDocument {
             )
         }
         let changes = base.map { MachineChanges(from: $0, to: state) }
-        let parts = try PoolStateParts(state, changes?.changed ?? state.machinesInOrder, page, master: master)
-        self.init(
+        let named = (changes?.changed ?? state.storedMachines).map { (name: $0.machine.name, stored: $0) }
+        let parts = try PoolStateParts(state, named.sorted { $0.name < $1.name }.map(\.stored), page, master: master)
+        var rest = PoolStateDocument(
             index: state.appliedIndex.number, time: APITime(state.poolTime), firstIndex: firstKept?.number,
-            pool: PoolDocument(state, pool), servers: parts.servers, machines: parts.machines, rules: parts.rules, tags: parts.tags,
+            pool: PoolDocument(state, pool), servers: parts.servers, machines: [], rules: parts.rules, tags: parts.tags,
             tagCount: state.tagCount, ruleCount: state.rules.count, next: parts.next)
-        goneMachines = changes?.gone.map(\.number)
+        rest.goneMachines = changes?.gone.map(\.number)
+        self.init(rest, key: "machines", elements: parts.machines)
     }
 }
 
 /// The virtual machines that differ between two states. Either state can be the older one.
 private struct MachineChanges {
-    /// Ordered by name.
-    let changed: [VirtualMachine]
+    /// In no order.
+    let changed: [StoredMachine]
     let gone: [VirtualMachineID]
 
     init(from base: PoolView, to state: PoolView) {
@@ -218,12 +211,11 @@ private struct MachineChanges {
             return MachineDocument(former.machine, base, isComplete: false) != MachineDocument(stored.machine, state, isComplete: false)
         }
         var common = 0
-        let found = state.storedMachines.filter { stored in
+        changed = state.storedMachines.filter { stored in
             guard let former = base.storedMachine(stored.machine.id) else { return true }
             common += 1
             return differs(stored, from: former)
         }
-        changed = found.sorted { $0.machine.name < $1.machine.name }.map(\.machine)
         gone = common == base.machineCount ? [] : base.storedMachines.map(\.machine.id).filter { state.storedMachine($0) == nil }.sorted()
     }
 }
