@@ -12,10 +12,13 @@ extension MachineTable {
     }
 
     /// The members of a rule, by name. For a rule with tags this goes through all machines of the pool.
-    func members(of definition: RuleDefinition) -> [VirtualMachine] {
-        guard !definition.tags.isEmpty else { return definition.machines.compactMap { self.machine(named: $0) } }
-        return stored.filter { definition.includes($0.machine.name, tags: $0.machine.tags) }.map(\.machine)
-            .sorted { $0.name < $1.name }
+    func members(of definition: RuleDefinition) -> [VirtualMachine] { storedMembers(of: definition).map(\.machine) }
+
+    /// The same members, without a copy of each.
+    func storedMembers(of definition: RuleDefinition) -> [StoredMachine] {
+        guard !definition.tags.isEmpty else { return definition.machines.compactMap { named($0) }.compactMap { stored($0) } }
+        let found = stored.filter { definition.includes($0.machine.name, tags: $0.machine.tags) }
+        return found.map { (name: $0.machine.name, stored: $0) }.sorted { $0.name < $1.name }.map(\.stored)
     }
 
     /// The placed members of a rule by server, each list by number. This reads the members only.

@@ -162,6 +162,16 @@ package struct MachineTable: Sendable {
     /// Gives a machine a new version.
     mutating func touch(_ id: VirtualMachineID, at index: LogIndex) { _ = inPlace(id) { $0.changedAt = index } }
 
+    /// Changes the protection of a placed machine, and gives it a new version. No index depends on the protection.
+    mutating func setProtection(_ protection: PlacementProtection, of id: VirtualMachineID, at index: LogIndex) {
+        let hasNextStart = inPlace(id) { machine -> Bool in
+            machine.placement?.protection = protection
+            machine.changedAt = index
+            return machine.nextStart != nil
+        }
+        if hasNextStart == true { touchedWithNextStart.insert(id) }
+    }
+
     /// - Precondition: no machine has its number, name or UUID.
     private mutating func insert(_ machine: VirtualMachine) {
         precondition(machines[machine.id] == nil && byName[machine.name] == nil && byUUID[machine.uuid] == nil)

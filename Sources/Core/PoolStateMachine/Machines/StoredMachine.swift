@@ -7,20 +7,35 @@ package import PoolModel
 /// The class is `Sendable`, because only `change` writes, and only through the sole reference.
 package final class StoredMachine: @unchecked Sendable {
     package private(set) var machine: VirtualMachine
-    /// The status of `machine`. Swift would copy the whole machine to compute it.
-    package private(set) var status: MachineStatus
+    private(set) var summary: Summary
+    package var status: MachineStatus { summary.status }
+
+    /// Values of `machine`. Swift would copy the whole machine to compute one.
+    struct Summary {
+        let status: MachineStatus
+        /// Nil without a placement, as `protection` is.
+        let server: ServerID?
+        let protection: PlacementProtection?
+
+        init(_ machine: VirtualMachine) {
+            let placement = machine.placement
+            status = machine.status
+            server = placement?.server
+            protection = placement?.protection
+        }
+    }
 
     init(_ machine: VirtualMachine) {
         self.machine = machine
-        status = machine.status
+        summary = Summary(machine)
     }
 
     /// Changes the machine in place. If another copy of the state has the same one, `stored` gets a copy first.
     static func change<Value>(_ stored: inout StoredMachine, _ body: (inout VirtualMachine) -> Value) -> Value {
         if !isKnownUniquelyReferenced(&stored) { stored = StoredMachine(stored.machine) }
-        func apply(to machine: inout VirtualMachine) -> (Value, MachineStatus) { (body(&machine), machine.status) }
-        let (value, status) = apply(to: &stored.machine)
-        stored.status = status
+        func apply(to machine: inout VirtualMachine) -> (Value, Summary) { (body(&machine), Summary(machine)) }
+        let (value, summary) = apply(to: &stored.machine)
+        stored.summary = summary
         return value
     }
 }

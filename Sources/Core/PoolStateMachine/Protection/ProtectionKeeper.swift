@@ -91,14 +91,15 @@ struct ProtectionKeeper {
             if hasNewTerms, state.servers[server]?.lease.order != nil || state.servers[server]?.lease.renewal != nil {
                 state.serverTable.changeLease(of: server, at: state.appliedIndex) { ($0.order, $0.renewal) = (nil, nil) }
             }
-            for var machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
-                let wasProtected = machine.placement?.protection != .off
+            let canProtect = state.canProtect(on: server)
+            for id in state.machines(on: server) {
+                guard let former = state.machines.stored(id)?.summary.protection else { continue }
                 // The lease of the former terms says nothing about the new ones.
-                if hasNewTerms, machine.placement?.protection != .off { machine.placement?.protection = .wanted(since: state.appliedIndex) }
-                let protection = isAvailable ? Self.protection(of: machine, state) : .off
-                machine.placement?.protection = protection
-                state.machines.store(machine, at: state.appliedIndex)
-                guard wasProtected, protection == .off, eventsLeft > 0 else { continue }
+                let held: PlacementProtection = hasNewTerms && former != .off ? .wanted(since: state.appliedIndex) : former
+                let protection = isAvailable ? Self.protection(of: id, holding: held, serverCanProtect: canProtect, state) : .off
+                guard protection != former else { continue }
+                state.machines.setProtection(protection, of: id, at: state.appliedIndex)
+                guard protection == .off, eventsLeft > 0, let machine = state.machines[id] else { continue }
                 eventsLeft -= 1
                 Self.noteEnd(of: machine, &state)
             }
@@ -132,6 +133,17 @@ struct ProtectionKeeper {
         guard machine.protection != .off else { return }
         let reason = state.protection.obstacle(to: machine)
         state.context.note(machine, .machineUnprotected, .protectionEnded(vm: machine.name, reason: reason))
+    }
+
+    /// One entry can ask this for all machines, so the usual cases copy none.
+    private static func protection(
+        of id: VirtualMachineID, holding held: PlacementProtection, serverCanProtect: Bool, _ state: PoolState
+    ) -> PlacementProtection {
+        guard let stored = state.machines.stored(id), stored.machine.protection != .off else { return .off }
+        if serverCanProtect, held != .off { return held }
+        var machine = stored.machine
+        machine.placement?.protection = held
+        return protection(of: machine, state)
     }
 
     /// - Precondition: the pool meets the conditions of protection.

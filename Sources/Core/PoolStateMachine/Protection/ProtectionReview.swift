@@ -86,7 +86,7 @@ package struct ProtectionReview {
         !(state.storageJobs(on: server).isEmpty && state.backups.jobs(on: server).isEmpty) && machines(on: server).isEmpty
     }
 
-    private func protection(of id: VirtualMachineID) -> PlacementProtection? { state.machines.stored(id)?.machine.placement?.protection }
+    private func protection(of id: VirtualMachineID) -> PlacementProtection? { state.machines.stored(id)?.summary.protection }
 
     /// The machines whose protection a report confirms, by number.
     func confirmed(by report: HolderReport, on server: ServerID) -> [VirtualMachineID] {

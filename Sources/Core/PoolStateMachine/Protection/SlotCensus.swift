@@ -20,9 +20,10 @@ package struct SlotCensus: Sendable {
 
     package mutating func count(on server: ServerID, _ state: PoolState) {
         let isAvailable = state.protection.isAvailable
-        for machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
-            guard isAvailable ? machine.placement?.protection != .off : machine.protection != .off else { continue }
-            let places = machine.requirements.disks.filter(\.access.isWritten).compactMap { state.storage.folders(around: [$0.path]).first }
+        for stored in state.machines(on: server).compactMap({ state.machines.stored($0) }) {
+            guard isAvailable ? stored.summary.protection != .off : stored.machine.protection != .off else { continue }
+            let written = stored.machine.requirements.disks.filter(\.access.isWritten)
+            let places = written.compactMap { state.storage.folders(around: [$0.path]).first }
             for place in Set(places) { writers[place, default: 0] += 1 }
         }
     }

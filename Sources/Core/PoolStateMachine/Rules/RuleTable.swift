@@ -55,9 +55,7 @@ struct RuleTable: Sendable {
             rule.definition.tags.isEmpty
             ? []
             : machines.stored.compactMap { stored in
-                stored.machine.placement.map {
-                    RuleIndex.PlacedMachine(id: stored.machine.id, tags: stored.machine.tags, server: $0.server)
-                }
+                stored.summary.server.map { RuleIndex.PlacedMachine(id: stored.machine.id, tags: stored.machine.tags, server: $0) }
             }
         machines.ruleIndex.add(rule, placed: placed)
     }
@@ -119,11 +117,12 @@ struct RuleTable: Sendable {
             }
         }
         var firstCommon: [RuleID: VirtualMachineName] = [:]
-        for machine in machines.members(of: definition) {
-            for id in machines.ruleIndex.rules(of: machine.name, machine.tags) {
+        for stored in machines.storedMembers(of: definition) {
+            let name = stored.machine.name
+            for id in machines.ruleIndex.rules(of: name, stored.machine.tags) {
                 guard let other = rules[id]?.definition, other.strength == .hard, other.kind != definition.kind else { continue }
-                if let first = firstCommon[id] { throw refusal(other, .twoMachines(vm: first, other: machine.name)) }
-                firstCommon[id] = machine.name
+                if let first = firstCommon[id] { throw refusal(other, .twoMachines(vm: first, other: name)) }
+                firstCommon[id] = name
             }
         }
     }
