@@ -124,6 +124,8 @@ actor FakePool: PoolGateway {
     func setStaleAge(_ age: Duration?) { staleAge = age }
     /// From now on, stale reads see the state of a server that has applied nothing yet.
     func fallBehind() { staleState = PoolState() }
+    /// From now on, stale reads see the present state.
+    func stopApplying() { staleState = state }
     func loseMaster() { hasMaster = false }
     /// All reads after the next write are refused.
     func stopAfterNextWrite() { stopsAfterWrite = true }

@@ -222,8 +222,8 @@ package struct MachineDefinition: Hashable, Sendable {
 /// it runs, they can change up to the maximum with which it was started.
 package struct MachineChange: Hashable, Sendable {
     package let name: VirtualMachineName?
-    package let memory: Mebibytes?
-    package let virtualCPUs: Int?
+    package var memory: Mebibytes?
+    package var virtualCPUs: Int?
     package let preferredServers: [MemberReference]?
     /// The rules to which the machine is added by name, and the rules from which it is removed.
     package let addedRules: [RuleReference]
@@ -231,7 +231,7 @@ package struct MachineChange: Hashable, Sendable {
     /// Whether a running machine may lose more than half of its memory.
     package let isForced: Bool
     package let autostart: AutostartChange
-    package let configuration: ConfigurationChange?
+    package var configuration: ConfigurationChange?
     package let protection: ProtectionWish?
     package var nextStart: NextStartRequest?
 

@@ -112,6 +112,36 @@ final class PoolWrites: Sendable {
         throw .tooMany("Too many requests change this object at the same time.", wait: .seconds(2))
     }
 
+    /// Writes a command that is made from the request's object. Usually this server has its newest version, and need not ask the master.
+    ///
+    /// - Parameter make: returns the command, and a value for the answer. It runs again if this server's state may have been too old.
+    func edit<Value: Sendable>(
+        for request: APIRequest, _ make: @escaping View<(PoolCommand, Value)>
+    ) async throws(APIRefusal) -> (Written, Value) {
+        if let own = await ownDraft(for: request, make), let version = own.version {
+            let principal = try await callers.caller(of: request).principal
+            do throws(APIRefusal) {
+                return (try await write(own.document.0, principal: principal, for: request, expected: version), own.document.1)
+            } catch {
+                guard error.problem.refusal == PoolRefusalType.changedMeanwhile.rawValue else { throw error }
+            }
+        }
+        let (command, value) = try await reads.look(request, .linearizable, make).document
+        return (try await write(command, for: request), value)
+    }
+
+    /// Nil if only the master's state can decide.
+    private func ownDraft<Draft: Sendable>(for request: APIRequest, _ make: @escaping View<Draft>) async -> Reading<Draft>? {
+        guard request.headers["if-match"] == nil else { return nil }
+        do throws(APIRefusal) {
+            let read = try await reads.look(request, .stale, make)
+            // A state without an age can have entries that are never committed, so its versions prove nothing.
+            return read.age == nil || read.meta.master == nil ? nil : read
+        } catch {
+            return nil
+        }
+    }
+
     /// Returns the refusal that a command would get now. It costs as much as a write, so it counts as one.
     func refusal(of command: PoolCommand, for request: APIRequest) async throws(APIRefusal) -> APIRefusal? {
         let caller = try await callers.caller(of: request)

@@ -102,6 +102,15 @@ extension PoolView {
         return awaited.isEmpty ? room.message : room.cause
     }
 
+    /// Whether a command only edits a vm.cfg in a way that placement does not see, such as its description.
+    package func keepsNeeds(_ command: PoolCommand) -> Bool {
+        guard case .machine(let reference, .change(let change)) = command, let edit = change.configuration, edit.keepsDomain,
+            change == MachineChange(configuration: edit)
+        else { return false }
+        // An interface can move to another network without a new domain.
+        return machine(reference)?.requirements.interfaces.map(\.bridge) == edit.requirements.interfaces.map(\.bridge)
+    }
+
     /// Whether the pool starts any machine on another server after a failure.
     package var restartsAfterFailures: Bool { state.leaseTerms != nil }
 

@@ -21,7 +21,7 @@ final class AdmissionGate: Sendable {
     /// - Throws: the refusal of such a request, if the pool's settings ask for that.
     func check(_ entry: PoolEntry, by caller: Caller, seenBy visibility: Visibility) async throws(APIRefusal) -> Message? {
         guard entry.command.needsAdmission, case .value(let local, _) = await pool.read(.stale, seenBy: visibility, { state, _ in state }),
-            local.restartsAfterFailures
+            local.restartsAfterFailures, !local.keepsNeeds(entry.command)
         else { return nil }
         let wait = budgets.withLock { $0[caller.payer]?.wait() ?? .zero }
         guard local.settings.capacity.admission == .refuse else {

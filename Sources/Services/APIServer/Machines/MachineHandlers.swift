@@ -97,24 +97,11 @@ struct MachineHandlers: Handlers {
     }
 
     func changeMachine(_ request: APIRequest, _ wanted: ChangeMachineRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
-        if let count = wanted.memoryMiB { _ = try RequestValues.memory(count, "memory") }
-        if let count = wanted.virtualCPUs {
-            try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
-        }
-        let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try MachineSpec.servers(names) }
-        let (now, configuration, later) = try await configurationChange(wanted, request)
-        var change = MachineChange(
-            name: name, memory: now.memoryMiB.map { Mebibytes($0) }, virtualCPUs: now.virtualCPUs, preferredServers: preferred,
-            addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
-            isForced: wanted.force ?? false,
-            autostart: try MachineSpec.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
-            configuration: configuration?.change, protection: try ProtectionReading.wish(wanted.protect))
-        change.nextStart = later
-        let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
-        let present = name?.text ?? request.parameter("name")
+        let plain = try Self.plainChange(wanted)
+        let (written, configuration) = try await write(plain, editing: wanted, request)
+        let present = plain.name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: present), state, usable: request.usable, known: configuration?.read)
+            api.review.completeDocument(of: try state.machine(atPath: present), state, usable: request.usable, known: configuration)
         }
         guard case .task(let task) = written.result else { return Reply(read.document, read) }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])
@@ -132,20 +119,49 @@ struct MachineHandlers: Handlers {
         return references
     }
 
-    /// Returns the part of a request that takes effect now, its new vm.cfg if it has one, and the part for the next start.
-    private func configurationChange(
-        _ wanted: ChangeMachineRequest, _ request: APIRequest
-    ) async throws(APIRefusal) -> (ChangeMachineRequest, (change: ConfigurationChange, read: DomainConfiguration)?, NextStartRequest?) {
+    /// Returns the part of a change that does not depend on the machine's vm.cfg.
+    private static func plainChange(_ wanted: ChangeMachineRequest) throws(APIRefusal) -> MachineChange {
+        let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
+        if let count = wanted.memoryMiB { _ = try RequestValues.memory(count, "memory") }
+        if let count = wanted.virtualCPUs {
+            try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
+        let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try MachineSpec.servers(names) }
+        return MachineChange(
+            name: name, memory: wanted.memoryMiB.map { Mebibytes($0) }, virtualCPUs: wanted.virtualCPUs, preferredServers: preferred,
+            addedRules: try rules(wanted.addRules ?? []), removedRules: try rules(wanted.removeRules ?? []),
+            isForced: wanted.force ?? false,
+            autostart: try MachineSpec.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
+            protection: try ProtectionReading.wish(wanted.protect))
+    }
+
+    /// Writes a change. Also returns its new vm.cfg, if it has one.
+    private func write(
+        _ plain: MachineChange, editing wanted: ChangeMachineRequest, _ request: APIRequest
+    ) async throws(APIRefusal) -> (Written, DomainConfiguration?) {
         guard wanted.changesConfiguration || wanted.atNextStart == true || wanted.discardNextStart == true else {
-            return (wanted, nil, nil)
+            return (try await writes.write(.machine(try References.machine(request), .change(plain)), for: request), nil)
         }
         try ConfigurationEdit.check(wanted)
         let name = request.parameter("name")
-        let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }
-            .document
-        // The pool refuses this caller. An earlier refusal of the version would confirm a guess of a password in the vm.cfg.
-        guard request.usable.sees(machine) else { return (wanted, try ConfigurationEdit.change(wanted, of: machine, api.review), nil) }
-        let edit = try NextStartEdit(wanted, of: machine, api.review)
-        return (edit.now, edit.now.changesConfiguration ? try ConfigurationEdit.change(edit.now, of: machine, api.review) : nil, edit.later)
+        return try await writes.edit(for: request) { state, _ throws(APIRefusal) in
+            try command(plain, editing: wanted, of: try state.machine(atPath: name), request)
+        }
+    }
+
+    /// Adds the new vm.cfg, and the part for the next start.
+    private func command(
+        _ plain: MachineChange, editing wanted: ChangeMachineRequest, of machine: VirtualMachine, _ request: APIRequest
+    ) throws(APIRefusal) -> (PoolCommand, DomainConfiguration?) {
+        // The pool refuses any other caller. An earlier refusal of the version would confirm a guess of a password in the vm.cfg.
+        let edit = request.usable.sees(machine) ? try NextStartEdit(wanted, of: machine, api.review) : nil
+        let now = edit?.now ?? wanted
+        let configuration = edit == nil || now.changesConfiguration ? try ConfigurationEdit.change(now, of: machine, api.review) : nil
+        var change = plain
+        change.memory = now.memoryMiB.map { Mebibytes($0) }
+        change.virtualCPUs = now.virtualCPUs
+        change.configuration = configuration?.change
+        change.nextStart = edit?.later
+        return (.machine(try References.machine(request), .change(change)), configuration?.read)
     }
 }
