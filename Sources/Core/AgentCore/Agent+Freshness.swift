@@ -53,7 +53,8 @@ extension Agent {
 
     /// Whether the newest state still has the domains of the former boot. HELLO removes them, but a long log delays it for seconds.
     private var hasFormerBoot: Bool {
-        guard let server = (storedState ?? state).servers[identity.server], let boot = server.boot else { return false }
+        // Each step asks this, so it must not copy the state.
+        guard let server = (storedState?.servers ?? state.servers)[identity.server], let boot = server.boot else { return false }
         // A blocked agent sends no HELLO, and must not show a pool without a master for ever.
         return boot != identity.boot && (storedState != nil || server.blockedReason == nil)
     }

@@ -92,7 +92,8 @@ extension Message: MessageArgument {
 }
 
 extension Array: MessageArgument where Element: MessageArgument {
-    package var messageValue: MessageValue? { isEmpty ? nil : .list(compactMap(\.messageValue)) }
+    // A key path of a generic type would be built again for each call.
+    package var messageValue: MessageValue? { isEmpty ? nil : .list(compactMap { $0.messageValue }) }
 }
 
 extension OperatorRole: MessageArgument {

@@ -208,7 +208,7 @@ struct DiskGuard: Sendable {
                 let state = try await state()
                 seen = state.appliedIndex
                 guard !state.repositories.isEmpty else { continue }
-                try await findLinks(of: state.machines.values.filter { $0.changedAt > since }, in: state)
+                try await findLinks(of: state.machines.stored.filter { $0.machine.changedAt > since }.map(\.machine), in: state)
             } catch {
                 // Each start and each deletion looks again.
                 continue

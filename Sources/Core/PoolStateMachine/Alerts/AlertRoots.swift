@@ -46,6 +46,6 @@ extension AlertCause {
 extension PoolState {
     /// The recent events of one kind, the newest first.
     func events(of kind: PoolEventKind, within age: Duration, before time: PoolTime) -> [PoolEvent] {
-        events.newest { $0.time + age > time }.filter { $0.kind == kind.rawValue }
+        events.newest(of: kind) { $0 + age > time }
     }
 }

@@ -39,7 +39,6 @@ struct RestartForecast {
         for (turn, stored) in Self.inOrderOfRestart(state.machines).enumerated() {
             let machine = stored.machine
             let placement = machine.placement
-            guard placement != nil || machine.waitsForStart else { continue }
             let own = state.machines.ruleIndex.rules(of: machine.name, machine.tags).compactMap { rulePlaces[$0] }
             let demand = trial.demand(of: machine.reserved, rules: own)
             guard let placement, let place = places[placement.server] else {
@@ -65,8 +64,10 @@ struct RestartForecast {
         guests = placed.map(\.guest)
     }
 
+    /// The machines that are placed, or wait for a start.
     private static func inOrderOfRestart(_ machines: MachineTable) -> [StoredMachine] {
-        machines.stored.map { (turn: ($0.machine.autostart.order, -$0.machine.requirements.memory.count, $0.machine.id), stored: $0) }
+        let wanted = machines.stored.filter { $0.summary.server != nil || $0.machine.awaitedStart != nil }
+        return wanted.map { (turn: ($0.machine.autostart.order, -$0.machine.requirements.memory.count, $0.machine.id), stored: $0) }
             .sorted { $0.turn < $1.turn }.map(\.stored)
     }
 

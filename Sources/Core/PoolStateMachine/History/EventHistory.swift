@@ -56,9 +56,15 @@ package struct EventHistory: Sendable {
         return merged(from: others.position(after: index), tags.position(after: index), most: most, where: isWanted)
     }
 
-    /// The events that are not about tags, from the newest one back to the first that `isRecent` refuses.
-    func newest(while isRecent: (PoolEvent) -> Bool) -> [PoolEvent] {
-        (0..<others.events.count).reversed().prefix { isRecent(others.events[$0]) }.map { others.events[$0] }
+    /// The events of a kind that is not about tags, from the newest one back to the first time that `isRecent` refuses.
+    func newest(of kind: PoolEventKind, while isRecent: (PoolTime) -> Bool) -> [PoolEvent] {
+        let word = kind.rawValue
+        var found: [PoolEvent] = []
+        for position in (0..<others.events.count).reversed() {
+            guard isRecent(others.events[position].time) else { break }
+            if others.events[position].kind == word { found.append(others.events[position]) }
+        }
+        return found
     }
 
     /// Merges the events from these positions on, in the order of the log.
