@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all check format generate pictures deps pages build package simulate chaos bench clean
+.PHONY: help demo test test-all check format generate pictures deps pages build package simulate chaos bench instructions clean
 .PHONY: bench-peers bench-xen pages-if-possible program release test-program test-tools
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
@@ -15,7 +15,7 @@ RELEASES ?= $(if $(filter 12,$(DEBIAN)),13 12,$(DEBIAN))
 DEMO_DIR ?= $(HOME)/.cache/ovm-demo
 
 help:
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{ printf "  %-10s %s\n", $$1, $$2 }'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{ printf "  %-12s %s\n", $$1, $$2 }'
 
 demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end after its steps)
 	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes less than a minute, or some minutes if the sources changed."; \
@@ -84,7 +84,11 @@ chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
 
 bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
-	@Tests/System/run_all.py --show bench-pool bench-api bench-data bench-shared
+	@Tests/System/run_all.py --show instructions bench-pool bench-api bench-data bench-shared
+
+instructions: release ## Count the instructions of typical operations, and fail for a rise of over 10 % (WRITE=1: store the counts)
+	@Deploy/install-packages.sh instructions
+	Tests/System/Benchmarks/instructions.py $(OVM) --profiles .build/instructions $(if $(WRITE),--write)
 
 clean: ## Delete everything that was built
 	rm -rf --one-file-system .build .build-check .build-thread .build-address .build-fuzz

@@ -56,6 +56,7 @@ case $purpose in
     packages+=(nfs-ganesha nfs-ganesha-vfs rpcbind samba tgt ceph-mon ceph-mgr ceph-osd ceph-common) ;;
   # For Tests/System/XenLab/debian.sh, beside those of the laboratory.
   debian-guest) packages=(mmdebstrap debian-archive-keyring systemd fdisk mount qemu-utils openssh-client) ;;
+  instructions) packages=(python3 valgrind) ;;
   # For Tests/System/Benchmarks; peers has what we compare with, too. nginx and all after it are for storage and backups. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 iperf3 iproute2 nftables util-linux nginx curl qemu-utils bubblewrap xfsprogs restic borgbackup fuse3 e2fsprogs) ;;
@@ -68,7 +69,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium chromium-headless-shell fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

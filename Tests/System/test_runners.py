@@ -6,11 +6,15 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 import run
+
+sys.path.append(str(Path(__file__).with_name("Benchmarks")))
+import instructions
 
 
 class AllSuites(unittest.TestCase):
@@ -103,6 +107,15 @@ class OneSuite(unittest.TestCase):
         has_passed, output = self.result("echo '◇ Test first started.'; echo '◇ Test second started.'; kill -ABRT $$")
         self.assertFalse(has_passed)
         self.assertIn("second", output)
+
+
+class InstructionCounts(unittest.TestCase):
+    def test_only_a_rise_of_over_a_tenth_fails(self):
+        self.assertEqual([len(instructions.faults({"a": count}, {"a": 1000})) for count in (500, 1100, 1101)], [0, 0, 1])
+
+    def test_a_missing_count_fails(self):
+        self.assertTrue(instructions.faults({"a": 1}, {}))
+        self.assertTrue(instructions.faults({}, {"a": 1}))
 
 
 if __name__ == "__main__":
