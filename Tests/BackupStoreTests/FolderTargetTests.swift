@@ -51,6 +51,25 @@ struct FolderTargetTests {
         try scene.shell("cmp -n \(bytes) old image && tail -c 2 old | grep -q y")
     }
 
+    @Test("recorded changes count only after the backup with which they begin", .enabled(if: Scene.blockedReason == nil))
+    func readsRecordedChanges() async throws {
+        let scene = try Scene()
+        try scene.write([0, 1, 2])
+        let first = try await scene.backUp(scene.content(pieces: 3, stamps: [0: 5, 1: 5, 2: 5])).backup
+        var read: [Int64] = []
+
+        for (piece, stamp) in [(1, Int64(6)), (2, 7)] {
+            try scene.write([piece])
+            var content = scene.content(pieces: 3, stamps: [0: stamp, 1: stamp, 2: stamp])
+            content.disks[0].changes = (first.id, PieceRuns([1..<2, 3..<9]))
+            let receipt = try await scene.backUp(content)
+            try await scene.expectRestore(receipt.backup)
+            read.append(receipt.readBytes / BackupImage.pieceBytes)
+        }
+
+        #expect(read == [1, 3])
+    }
+
     @Test("without the right to mount, a small backup is made from a copy")
     func copies() async throws {
         let scene = try Scene { $0.fuseDevice = "/dev/null" }

@@ -43,6 +43,10 @@ struct BackupRoundTripTests {
         found.reading = .unsupported
         found.isFrozen = true
         found.holes = [4..<12]
+        let positions: [WritePosition] = [.resting(seal: 0), .recording(recorder: .max, era: 3), .lost, .foreign]
+        found.origins = positions.map { WriteOrigin(volume: VolumeID(2), device: "xvda", position: $0) }
+        let turn = DiskTurn(machine: machine, epoch: PlacementEpoch(4), server: ServerID(1))
+        let span = WriteSpan(PieceRuns([0..<2, 7..<8]), end: .resting(seal: 5))
         findings.backup = found
         let run = BackupRun(plan: name, slot: 7)
         var facts = TargetReport()
@@ -62,6 +66,7 @@ struct BackupRoundTripTests {
             .forget([id], target: name, owners: ObjectOwners(owner: AccountID(1), group: nil)), .begin(.expire, target: name),
             .begin(.savePool(run), target: name), .begin(.backUp(machine, run: run, freezes: true), target: name), .removeTarget(name),
             .acceptLoss(name, readsAll: true), .report(facts, target: name), .begin(.saveDisk(VolumeID(9_999)), target: name),
+            .wrote(VolumeID(2), since: id, turn, span),
         ]
         let report = PoolCommand.storageReported(TaskID(1), server: ServerID(1), session: SessionNumber(1), attempt: 1, .done(findings))
 

@@ -80,6 +80,7 @@ struct HolderHostTests {
                 put block/dm-1/slaves/loop0 ''; put block/dm-1/inflight '   3   1'; put block/loop0/loop/backing_file /nfs/a.img
                 put block/loop1/loop/backing_file /fast/a.img; put block/dm-2/slaves/sda ''; put block/dm-2/slaves/sdb ''
                 ln -s ../host1/sda block/sda; ln -s ../host2/sdb block/sdb; put block/dm-2/dm/name ovm_36-a
+                put block/dm-1/slaves/loop2 ''; put block/loop2/loop/backing_file /run/ovm-storage/writes/5; put block/loop2/loop/dio 0
                 put block/dm-3/dm/uuid mpath-37; put block/dm-3/slaves/sdc ''
                 """))
         let disks = GuestDisks(root: root)

@@ -31,8 +31,7 @@ struct BackupRun {
     /// The limit for a backup on a computer that cannot mount the view, in bytes. The demonstration needs no root that way.
     private static let mostCopiedBytes: Int64 = 4 << 30
 
-    private let content: BackupContent
-    private let manifest: Manifest
+    private var content: BackupContent
     private let restic: Restic
     private let progress: ProgressReport
 
@@ -56,10 +55,9 @@ struct BackupRun {
         self.content = content
         self.restic = restic
         self.progress = progress
-        manifest = Manifest(content)
     }
 
-    func run() throws(BackupError) -> BackupReceipt {
+    mutating func run() throws(BackupError) -> BackupReceipt {
         let newest = try restic.catalog(of: content.subject.identifier).backups.last
         let sequence = (newest?.sequence ?? 0) + 1
         let parent = try parent(newest)
@@ -81,7 +79,7 @@ struct BackupRun {
     }
 
     /// Nil if all pieces must be read. Damage is an error, because restic would not store the lost data again before a repair.
-    private func parent(_ newest: StoredBackup?) throws(BackupError) -> Parent? {
+    private mutating func parent(_ newest: StoredBackup?) throws(BackupError) -> Parent? {
         guard let newest, !content.readsAll, !content.disks.isEmpty else { return nil }
         let old: Manifest
         do { old = try restic.manifest(of: newest.id) } catch {
@@ -89,8 +87,10 @@ struct BackupRun {
             return nil
         }
         var unchanged: [String: [Bool]] = [:]
-        for disk in content.disks {
-            guard let before = old.disks.first(where: { $0.name == disk.name }) else { continue }
+        for (number, given) in content.disks.enumerated() {
+            guard let before = old.disks.first(where: { $0.name == given.name }) else { continue }
+            let disk = given.inheriting(from: before, of: newest.id)
+            content.disks[number] = disk
             unchanged[disk.name] = before.stamps(disk.stamps.count).enumerated().map { index, stamp in
                 stamp != 0 && stamp == disk.stamps[index]
                     && Manifest.length(ofPiece: index, in: before.bytes) == Manifest.length(ofPiece: index, in: disk.bytes)
@@ -103,6 +103,7 @@ struct BackupRun {
     private func store(sequence: Int64, parent: String?, reading expected: Int64, isDraft: Bool = false) throws(BackupError)
         -> BackupReceipt
     {
+        let manifest = Manifest(content)
         let disks = manifest.disks.map {
             StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: $0.dataPieces * BackupImage.pieceBytes)
         }
@@ -202,5 +203,18 @@ struct BackupRun {
         var receipt = receipt
         receipt.backup = stored
         return receipt
+    }
+}
+
+extension BackupImage {
+    /// Gives the pieces that nobody has written since a backup their stamps of that backup.
+    fileprivate func inheriting(from former: Manifest.Disk, of backup: String) -> BackupImage {
+        guard let changes, changes.since == backup, former.bytes == bytes else { return self }
+        var image = self
+        image.stamps = zip(stamps, former.stamps(stamps.count)).map { new, old in new > 0 && old > 0 ? old : new }
+        for run in changes.pieces.runs {
+            for index in (Int(run.lowerBound)..<Int(run.upperBound)).clamped(to: stamps.indices) { image.stamps[index] = stamps[index] }
+        }
+        return image
     }
 }

@@ -30,7 +30,10 @@ package final class ResticStore: BackupStorePort {
     package func backUp(
         _ content: BackupContent, to target: BackupAccess, progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) -> BackupReceipt {
-        try await run(on: target) { (restic) throws(BackupError) in try BackupRun(content, restic, ProgressReport(progress)).run() }
+        try await run(on: target) { (restic) throws(BackupError) in
+            var backup = try BackupRun(content, restic, ProgressReport(progress))
+            return try backup.run()
+        }
     }
 
     package func list(_ target: BackupAccess, subject: UniqueIdentifier?) async throws(BackupError) -> [StoredBackup] {

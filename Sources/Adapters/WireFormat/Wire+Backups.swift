@@ -42,6 +42,13 @@ extension WireBackupCommand {
         case .acceptLoss(let name, let readsAll):
             acceptLoss = readsAll
             target = name.text
+        case .wrote(let volume, let backup, let turn, let span):
+            wrote = .with {
+                $0.volume = volume.number
+                $0.backup = backup
+                $0.turn = WireDiskTurn(turn)
+                $0.span = WireWriteSpan(span)
+            }
         }
     }
 
@@ -61,6 +68,7 @@ extension WireBackupCommand {
                 try WireField.backups(wire.ids), target: try WireField.backupName(target), owners: hasOwners ? owners.model : nil)
         case .report(let wire): return .report(try wire.model(), target: try WireField.backupName(target))
         case .acceptLoss(let readsAll): return .acceptLoss(try WireField.backupName(target), readsAll: readsAll)
+        case .wrote(let wire): return .wrote(VolumeID(wire.volume), since: wire.backup, wire.turn.model, try wire.span.model())
         case nil: throw .unknown("backup.kind")
         }
     }
@@ -200,6 +208,7 @@ extension WireBackupFindings {
         backup = found.backup
         reading = found.reading.rawValue
         isFrozen = found.isFrozen
+        origins = found.origins.map { WireWriteOrigin($0) }
         holes = found.holes.map { hole in
             .with {
                 $0.start = UInt32(clamping: hole.lowerBound)
@@ -220,6 +229,8 @@ extension WireBackupFindings {
             let start = Int(hole.start)
             found.holes.append(start..<start + Int(hole.length))
         }
+        guard origins.count <= PoolLimits.diskPaths else { throw .outOfRange("backup.origins") }
+        for origin in origins { found.origins.append(try origin.model()) }
         found.deleted = Int(deleted)
         found.lockDays = Int(lockDays)
         found.backup = try WireField.backups(backup.isEmpty ? [] : [backup]).first ?? ""

@@ -108,6 +108,7 @@ extension WireVolumeState {
             formerUse.name = use.name.text
             formerUse.owners = WireOwners(use.owners)
         }
+        writeRecords = volume.writeRecords.map { WireWriteRecord($0) }
         if let mark = volume.export { export = WireExportMark(mark) }
     }
 
@@ -127,6 +128,7 @@ extension WireVolumeState {
             guard let machine = VirtualMachineName(formerUse.name) else { throw .outOfRange("volume.former_use.name") }
             volume.formerUse = FormerUse(machine: VirtualMachineID(formerUse.machine), name: machine, owners: formerUse.owners.model)
         }
+        for record in writeRecords { volume.writeRecords.append(try record.model()) }
         if hasExport { volume.export = try export.model() }
         return volume
     }

@@ -9,6 +9,7 @@
 #pragma clang module import SwiftGlibc
 
 #include <fcntl.h>
+#include <linux/dm-ioctl.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
@@ -16,6 +17,7 @@
 #include <spawn.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -64,6 +66,41 @@ static inline int ovm_free_loop_device(void) {
 static inline int ovm_attach_loop_device(int device, int file) {
     struct loop_config config = {.fd = file, .block_size = 512, .info = {.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO}};
     return ioctl(device, LOOP_CONFIGURE, &config);
+}
+
+/* One request to the device mapper, with a table of at most one line; linux/dm-ioctl.h. The callers' texts fit their fields. */
+static inline int ovm_mapper_call(
+    unsigned long command, uint32_t flags, const char *name, const char *uuid, uint64_t sectors, const char *target, const char *words) {
+    struct {
+        struct dm_ioctl head;
+        struct dm_target_spec line;
+        char words[256];
+    } request;
+    memset(&request, 0, sizeof request);
+    request.head.version[0] = DM_VERSION_MAJOR;
+    request.head.data_size = sizeof request;
+    request.head.data_start = sizeof request.head;
+    request.head.target_count = sectors > 0;
+    request.head.flags = flags;
+    request.line.length = sectors;
+    strncpy(request.head.name, name, sizeof request.head.name - 1);
+    strncpy(request.head.uuid, uuid, sizeof request.head.uuid - 1);
+    strncpy(request.line.target_type, target, sizeof request.line.target_type - 1);
+    strncpy(request.words, words, sizeof request.words - 1);
+    int control = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
+    if (control < 0) return -1;
+    int result = ioctl(control, command, &request);
+    close(control);
+    return result;
+}
+static inline int ovm_mapper_create(const char *name, const char *uuid) { return ovm_mapper_call(DM_DEV_CREATE, 0, name, uuid, 0, "", ""); }
+static inline int ovm_mapper_load(const char *name, uint64_t sectors, const char *target, const char *words) {
+    return ovm_mapper_call(DM_TABLE_LOAD, 0, name, "", sectors, target, words);
+}
+/* Waits for the requests that are under way, and switches to the loaded table. */
+static inline int ovm_mapper_resume(const char *name) { return ovm_mapper_call(DM_DEV_SUSPEND, DM_SKIP_LOCKFS_FLAG, name, "", 0, "", ""); }
+static inline int ovm_mapper_remove_when_closed(const char *name) {
+    return ovm_mapper_call(DM_DEV_REMOVE, DM_DEFERRED_REMOVE, name, "", 0, "", "");
 }
 
 /* Makes a file without a name in a folder; O_TMPFILE of open(2). */

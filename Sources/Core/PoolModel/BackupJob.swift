@@ -19,6 +19,8 @@ package enum BackupCommand: Hashable, Sendable {
     case report(TargetReport, target: BackupName)
     /// Gives up the lost and the damaged backups of a target, and begins a check.
     case acceptLoss(BackupName, readsAll: Bool)
+    /// A server reports the writes of a turn that has ended, for the record that begins with this backup.
+    case wrote(VolumeID, since: String, DiskTurn, WriteSpan)
 }
 
 /// The run of a plan to which a backup belongs.
@@ -106,8 +108,12 @@ package enum BackupReading: String, Hashable, Sendable, MessageArgument {
     case changes
     /// It has read all data, because it had no former snapshot to compare with.
     case noBase = "no-base"
-    /// It has read all data, because the storage cannot compare snapshots.
+    /// It has read all data, because the server can neither record the writes to a disk nor compare its snapshots.
     case unsupported
+    /// It has read all data, because some writes of the guest are unknown, as after a power cut.
+    case recordLost = "record-lost"
+    /// It has read all data, because somebody may have written to a disk past the pool's record.
+    case otherUse = "other-use"
     /// It has read all data, because the audit found a change that the storage had not shown. Earlier backups may lack that change.
     case trackingWrong = "tracking-wrong"
 }
@@ -127,6 +133,8 @@ package struct BackupFindings: Hashable, Sendable {
     package var lockDays = 0
     /// The parts of a disk that a restore could not read, in MiB.
     package var holes: [Range<Int>] = []
+    /// The beginnings of the next records of the disks.
+    package var origins: [WriteOrigin] = []
 
     package static let mostHoles = 32
 

@@ -24,6 +24,7 @@ extension PoolState {
         if let answered = ledger.answeredRequest(entry, serverTable) { return AppliedOutcome(outcome: answered) }
         let outcome = ledger.answeredKey(entry, at: poolTime) ?? perform(entry)
         ReleasedDisk.follow(&self)
+        WriteRecords.followOpenings(&self)
         ledger.keep(outcome, of: entry, serverTable, at: poolTime)
         return AppliedOutcome(outcome: outcome)
     }
@@ -40,6 +41,7 @@ extension PoolState {
             SnapshotKeeper.follow(&self)
             keeper?.follow(&self)
             RestoreSteps.follow(&self)
+            WriteRecords.follow(entry.command, &self)
             BackupCommands.follow(entry.command, &self)
             RunReports.follow(&self)
             DiskMover.followMigrations(&self)

@@ -185,6 +185,8 @@ package struct BackupImage: Sendable {
     /// One value for each piece: 0 for a hole, or else a positive number, such as the time of its last change. The same name, position
     /// and stamp must mean the same bytes in all backups of a subject. In doubt, use a new stamp.
     package var stamps: [Int64]
+    /// The only pieces that may differ from this disk in a former backup. If that is the newest backup, the others keep its stamps.
+    package var changes: (since: String, pieces: PieceRuns)?
     /// If it is set, the backup reads this image instead of `path`. No backup is stored unless its `confirm` succeeds.
     package private(set) var captured: (any CapturedImage)?
 

@@ -30,6 +30,8 @@ package struct CaptureRequest: Hashable, Sendable {
     package var freezing: UniqueIdentifier?
     /// Whether the pieces are compared with the base. Otherwise all get a new stamp, and the base stays as it is.
     package var tracksChanges: Bool
+    /// The disks whose changes a `WriteRecord` has. They are not compared, and `keepAsBase` deletes their bases.
+    package var recorded: [Disk] = []
     /// The released folders and the repositories. A `path` in one of them must lead to a regular file in the same one.
     package var allowedDiskPaths: [String] = []
 

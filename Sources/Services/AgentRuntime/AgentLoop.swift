@@ -86,6 +86,7 @@ package actor AgentLoop {
             group.addTask { await self.useCertificates() }
             group.addTask { await self.diskGuard?.watch() }
             group.addTask { await self.diskGuard?.activation.follow() }
+            group.addTask { await self.writeReporter?.follow() }
             let outcome = await self.awaitEnd()
             group.cancelAll()
             self.callQueue.finish()
@@ -334,13 +335,21 @@ package actor AgentLoop {
 
     private var diskGuard: DiskGuard? { ports.volumes.map { DiskGuard(server: core.identity.server, pool: self, volumes: $0) } }
 
+    private var writeReporter: WriteReporter? {
+        ports.writes.map { WriteReporter(server: core.identity.server, pool: self, hypervisor: ports.hypervisor, port: $0) }
+    }
+
     private nonisolated func serveCalls() async {
         let (ports, disks) = (self.ports, await diskGuard)
+        let writes = await writeReporter
         await withDiscardingTaskGroup { group in
             for await call in calls {
                 group.addTask {
                     if let refusal = await disks?.refusal(of: call) { return self.submit(refusal) }
-                    if let answer = await call.perform(through: ports, disks, tell: { self.submit($0) }) { self.submit(answer) }
+                    let rest = await writes?.prepare(call)
+                    guard let answer = await call.perform(through: ports, disks, tell: { self.submit($0) }) else { return }
+                    if let rest, case .operationEnded(_, .done) = answer { await writes?.finish(rest) }
+                    self.submit(answer)
                 }
             }
             // An operation that hangs must not keep the process from ending.

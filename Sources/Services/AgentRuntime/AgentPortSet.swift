@@ -18,6 +18,8 @@ package struct AgentPortSet: Sendable {
     package var power: (any PowerPort)?
     /// Nil if this server cannot work on backup targets.
     package var backups: (any BackupPort)?
+    /// Nil if this server records no writes of guests.
+    package var writes: (any WriteRecordPort)?
     /// Nil if this server has no lease holder. It then protects no machine.
     package let holder: (any HolderPort)?
     package let slots: (any SlotPort)?

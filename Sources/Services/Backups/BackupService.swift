@@ -13,6 +13,7 @@ package actor BackupService: BackupPort {
 
     private let server: ServerID
     private let captures: any CapturePort
+    private let writes: any WriteRecordPort
     private let clock: any ClockPort
     private let log: Logger
     private let threads = CallThreads(name: "ovm.backups", most: 8, mostWaiting: 8)
@@ -22,10 +23,14 @@ package actor BackupService: BackupPort {
     private var pool: (any PoolGateway)?
     private var unknownZones: Set<String> = []
 
-    package init(on server: ServerID, store: any BackupStorePort, captures: any CapturePort, clock: any ClockPort, log: Logger) {
+    package init(
+        on server: ServerID, store: any BackupStorePort, captures: any CapturePort, writes: any WriteRecordPort, clock: any ClockPort,
+        log: Logger
+    ) {
         self.server = server
         self.store = store
         self.captures = captures
+        self.writes = writes
         self.clock = clock
         self.log = log
         catalog = BackupCatalog(store: store, clock: clock)
@@ -92,7 +97,7 @@ package actor BackupService: BackupPort {
         let keeper = TargetKeeper(operation: operation, store: store) { await self.commit($0, about: operation.target.name) }
         return await BackupWorker(
             operation: operation, state: state, store: store, captures: captures, clock: clock, threads: threads, progress: progress,
-            keeper: keeper
+            keeper: keeper, writes: writes, newestState: { await self.read()?.state }
         ).perform()
     }
 

@@ -21,6 +21,8 @@ struct BackupWorker: Sendable {
     let threads: CallThreads
     let progress: @Sendable (Int) -> Void
     let keeper: TargetKeeper
+    let writes: any WriteRecordPort
+    let newestState: @Sendable () async -> PoolState?
 
     private var access: BackupAccess { operation.target.access }
 
@@ -67,25 +69,32 @@ struct BackupWorker: Sendable {
     private func backUp(_ machine: VirtualMachine, freezes: Bool, among listed: [StoredBackup]) async throws -> BackupFindings {
         let (disks, files) = (try disks(of: machine), try SavedMachine(machine, PoolView(state, seenBy: .everything)).files())
         if let excess = operation.excess(among: listed, exists: { state.machines[$0] != nil }) { throw Failure(cause: excess) }
-        let isFirst = !listed.contains { $0.subject.identifier == machine.uuid }
+        let newest = listed.last { $0.subject.identifier == machine.uuid }?.id
         let isRunning = machine.placement != nil
         var request = CaptureRequest(
             disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
         let folders = state.repositories.values.map(\.place).filter { $0.kind.hasFiles }.map(\.location)
         request.allowedDiskPaths = state.settings.allowedDiskPaths + folders.sorted()
+        let recorded = try await RecordedChanges(of: machine, disks, at: operation.target.name, writes, newestState)
+        request.recorded = disks.filter { recorded.places[$0.device] != nil }.map(\.disk)
         let capture = try await captures.capture(request)
         let subject = BackupSubject(
             kind: .machine, identifier: machine.uuid, name: machine.name.text,
             labels: ListedBackup.labels(for: operation, isFrozen: capture.isFrozen))
-        let images = zip(disks, capture.images).map { BackupImage(name: $0.device, captured: $1) }
+        var images: [BackupImage] = []
+        var ways: [BackupReading] = newest == nil || needsHealing(machine.uuid, listed) ? [.noBase] : []
+        for (disk, captured) in zip(disks, capture.images) {
+            var image = BackupImage(name: disk.device, captured: captured)
+            let way = await recorded.add(to: &image, after: newest)
+            ways.append(way ?? BackupReading(captured.tracking))
+            images.append(image)
+        }
         let content = BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images)
         let receipt = try await send(content, of: capture, after: listed)
         var findings = BackupFindings(receipt)
-        let ways = capture.images.map(\.tracking)
-        findings.reading = receipt.hadWrongStamps ? .trackingWrong : ways.contains(.unsupported) ? .unsupported : .changes
-        if findings.reading == .changes, ways.contains(.noBase) || isFirst || needsHealing(machine.uuid, listed) {
-            findings.reading = .noBase
-        }
+        let reasons: [BackupReading] = [.otherUse, .recordLost, .unsupported, .noBase]
+        findings.reading = receipt.hadWrongStamps ? .trackingWrong : reasons.first { ways.contains($0) } ?? .changes
+        findings.origins = recorded.origins
         findings.isFrozen = capture.isFrozen
         await capture.end(receipt.hadWrongStamps ? .discardBase : .keepAsBase)
         return findings
@@ -229,5 +238,15 @@ extension BackupFindings {
         backup = receipt.backup.id
         read = rounded(receipt.readBytes)
         added = rounded(receipt.addedBytes)
+    }
+}
+
+extension BackupReading {
+    fileprivate init(_ tracking: ChangeTracking) {
+        switch tracking {
+        case .compared: self = .changes
+        case .noBase: self = .noBase
+        case .unsupported: self = .unsupported
+        }
     }
 }

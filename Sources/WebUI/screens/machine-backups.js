@@ -13,7 +13,9 @@ import { Table } from "../components/table.js";
 const READINGS = {
   changes: "only the changes",
   "no-base": "all, because there was no earlier state to compare with",
-  unsupported: "all, because the storage cannot tell what has changed",
+  unsupported: "all, because the server cannot record the writes to a disk",
+  "record-lost": "all, because the record of the writes had a gap, as after a power cut",
+  "other-use": "all, because a disk was used outside the pool's record",
   "tracking-wrong": "all, because the list of changes was wrong",
 };
 

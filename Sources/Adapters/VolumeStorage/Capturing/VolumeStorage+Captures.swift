@@ -14,8 +14,10 @@ extension VolumeStorage: CapturePort {
             return try await threads.run { (stop) throws(StorageStop) in
                 let sources = try request.disks.map { (disk) throws(StorageStop) in try self.source(disk, request) }
                 let moment = try self.moments.take(sources, freezing: request.freezing, stop)
-                let disks = try moment.images.map { (image) throws(StorageStop) in
-                    try CapturedDisk(image, comparing: request.tracksChanges, stop)
+                var disks: [CapturedDisk] = []
+                for (disk, image) in zip(request.disks, moment.images) {
+                    let isRecorded = request.recorded.contains(disk)
+                    disks.append(try CapturedDisk(image, comparing: request.tracksChanges && !isRecorded, isRecorded: isRecorded, stop))
                 }
                 return CapturedMoment(disks: disks, isFrozen: moment.isFrozen, threads: self.threads)
             }
@@ -63,13 +65,15 @@ private final class CapturedDisk: CapturedImage {
     let path: String
     private let image: StillImage
     private let isCompared: Bool
+    private let isRecorded: Bool
     /// Nil after the end, because an open device cannot be removed.
     private let file: Mutex<OpenFile?>
 
-    init(_ image: StillImage, comparing: Bool, _ stop: StopSign) throws(StorageStop) {
+    init(_ image: StillImage, comparing: Bool, isRecorded: Bool, _ stop: StopSign) throws(StorageStop) {
         let disk = try image.still()
         self.image = image
         isCompared = comparing
+        self.isRecorded = isRecorded
         path = disk.path
         dependsOnPlacement = disk.dependsOnPlacement
         let opened = try OpenFile.disk(at: path)
@@ -107,6 +111,7 @@ private final class CapturedDisk: CapturedImage {
         image.end { (disk) throws(StorageStop) in
             switch ending {
             case .release: break
+            case .keepAsBase where isRecorded: try disk.discardBase()
             case .keepAsBase: if isCompared, tracking != .unsupported { try disk.keep(stamps, bytes: bytes) }
             case .discardBase: try disk.discardBase()
             }

@@ -71,8 +71,10 @@ final class GuestDevices: Sendable {
     }
 
     /// The device through which a guest may write to a disk.
-    func writer(of path: String) -> Device? {
-        devices().first { serves($0, path) && isAttached($0) && value("\($0.folder)/ro") != "1" }
+    func writer(of path: String) -> Device? { writers(of: path).first }
+
+    func writers(of path: String) -> [Device] {
+        devices().filter { serves($0, path) && isAttached($0) && value("\($0.folder)/ro") != "1" }
     }
 
     /// Whether blkback still has the device.
@@ -86,11 +88,18 @@ final class GuestDevices: Sendable {
             defer { busy.withLock { _ = $0.remove(device.domain) } }
             if value("\(device.folder)/dm/suspended") == "1" { attempt(["resume", device.name]) }
             do throws(StorageStop) { try GuestMirror.endIfCutOff(device, among: self) } catch { continue }
+            let disk = EraRecorders.disk(below: device.below)
             if !isAttached(device) {
                 attempt(["remove", "--deferred", device.name])
-            } else if device.slaves.count == 1, let size = sectors(device.below), size > sectors(device.folder) ?? .max,
-                let number = value("\(device.below)/dev")
+            } else if device.slaves.count == 2, let number = value("\(disk)/dev"),
+                number == value("\(EraRecorders.disk(below: device.slaves[1]))/dev")
             {
+                // The table with or without a recorder was only loaded.
+                attempt(["clear", device.name])
+            } else if device.slaves.count == 1, let size = sectors(disk), size > sectors(device.folder) ?? .max,
+                let number = value("\(disk)/dev"), disk == device.below || !snapshots.areInUse(of: device)
+            {
+                // A recorder cannot grow, so it leaves the table. A snapshot of the recorder would then miss the guest's writes.
                 let access = value("\(device.folder)/ro") == "1" ? ["--readonly"] : []
                 let target = snapshots.areInUse(of: device) ? "snapshot-origin \(number)" : "linear \(number) 0"
                 attempt(["reload", device.name, "--table", "0 \(size) \(target)"] + access)
@@ -98,6 +107,10 @@ final class GuestDevices: Sendable {
             }
         }
         snapshots.removeUnused(among: self)
+        for recorder in devices(EraRecorders.prefix) where reserve([recorder.domain]) {
+            defer { busy.withLock { _ = $0.remove(recorder.domain) } }
+            if SystemFile.names(in: "\(recorder.folder)/holders", limit: 1).isEmpty { attempt(["remove", "--deferred", recorder.name]) }
+        }
     }
 
     private func reserve(_ domains: Set<Substring>) -> Bool {
@@ -120,7 +133,7 @@ final class GuestDevices: Sendable {
     }
 
     func serves(_ device: Device, _ path: String) -> Bool {
-        device.slaves.contains { below in
+        device.slaves.map(EraRecorders.disk).contains { below in
             if let file = value("\(below)/loop/backing_file") { return file == HostFolders.realPath(path) }
             var status = stat()
             return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFBLK && value("\(below)/dev") == status.deviceNumber

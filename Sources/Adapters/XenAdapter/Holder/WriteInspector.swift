@@ -171,6 +171,8 @@ struct GuestDisks {
     }
 
     private func leaves(of device: String, depth: Int = 0) -> [String] {
+        // The metadata of a recorder is in memory. It has no direct I/O, but it caches no write of a guest.
+        if line("\(folder(device))/loop/backing_file").hasPrefix("/run/ovm-storage/writes/") { return [] }
         let below = depth < 16 && !device.hasPrefix("drbd") ? names(in: "\(folder(device))/slaves") : []
         return below.isEmpty ? [device] : below.flatMap { leaves(of: $0, depth: depth + 1) }
     }

@@ -46,6 +46,8 @@ enum BackupCommands {
             let check = try carryOut(.begin(.check(readsAll: readsAll), target: target), &state)
             state.backups.acceptLoss(at: target, &state.context)
             return check
+        case .wrote(let volume, let backup, let turn, let span):
+            WriteRecords.change(volume, &state) { if $0.backup == backup { $0.end(turn, with: span) } }
         }
         return .none
     }
@@ -219,6 +221,10 @@ enum BackupCommands {
                 state.context.note(.backupTarget, job.target.text, .backupFailed, .backupTaskFailed(task: job.id, cause: cause))
             }
         case .done(let findings):
+            // After a cancellation, `watch` has no longer looked for other writers.
+            if let machine, let found = findings.backup, job.stop == nil {
+                WriteRecords.begin(after: found, of: machine, at: job.target, &state)
+            }
             let cause = message(after: job.work, findings.backup ?? BackupFindings())
             let skipped = machine.map { SkippedDisks(of: $0, in: PoolView(state, seenBy: .everything)).devices } ?? []
             let skips: Message = skipped.isEmpty ? .empty : .backupSkipsDisks(devices: skipped)

@@ -44,6 +44,8 @@ package struct MachineTable: Sendable {
     var touchedWithNextStart: Set<VirtualMachineID> = []
     /// Empty between two entries.
     var releasedDisks: [ReleasedDisk] = []
+    /// Empty between two entries.
+    var openings: [WriteRecords.Opening] = []
 
     /// The parts of the pool's limits that the machines of one tenant use.
     struct Usage: Equatable {
@@ -124,6 +126,7 @@ package struct MachineTable: Sendable {
         }
         if machine.nextStart != nil { touchedWithNextStart.insert(machine.id) }
         releasedDisks += ReleasedDisk.all(of: former, keeping: machine.requirements.disks)
+        openings += WriteRecords.openings(of: machine, after: former, claims)
         configurationBytes += machine.textBytes - former.textBytes
         if former.owner != machine.owner || former.group != machine.group {
             account(for: former, -1)

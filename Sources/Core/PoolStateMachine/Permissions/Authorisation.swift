@@ -102,7 +102,7 @@ enum Authorisation {
         case .backup(.backUp(_, nil, _)), .backup(.forget(_, _, .some)): .own
         case .backup(.begin(.check, _)), .backup(.begin(.saveDisk, _)): .administer
         case .backup(.begin): nil
-        case .backup(.report): nil
+        case .backup(.report), .backup(.wrote): nil
         case .backup: .administer
         case .network(.report), .addressReported: nil
         case .network: .administer
@@ -137,6 +137,7 @@ enum Authorisation {
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
         case .backup(.report): return true
+        case .backup(.wrote(_, _, let turn, _)): return turn.server == server
         case .repository(_, .lock(let named, _)), .repository(_, .unlock(let named, _)): return named == server
         case .addressReported(let report): return report.server == server
         case .restore(.reportTest(_, let named, _)): return named == server

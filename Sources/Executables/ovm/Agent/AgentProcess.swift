@@ -150,12 +150,13 @@ struct AgentProcess {
             ServerChecks(.real, hypervisor: configuration.hypervisor, directory: directory), log: Logger(label: "ovm.doctor"))
         let power: any PowerPort =
             (machines as? SimulatedHypervisor).map { SimulatedPower(host: $0, directory: directory) } ?? SystemPower()
+        let writes = WriteRecording(volumes) { [log] in log.warning("\($0)") }
         let backups = BackupService(
             on: ServerID(configuration.server), store: restic,
-            captures: volumes,
+            captures: volumes, writes: writes,
             clock: SystemClock(), log: Logger(label: "ovm.backups"))
         let loop = try await makeLoop(
-            configuration, storage, stored, hypervisor, network, renewal, volumes, backups, checks, power, loops.next())
+            configuration, storage, stored, hypervisor, network, renewal, volumes, backups, writes, checks, power, loops.next())
         await backups.connect(to: loop)
         await locks.connect(to: loop)
         networks?.hypervisor.connect(to: loop)
@@ -334,7 +335,8 @@ struct AgentProcess {
     private func makeLoop(
         _ configuration: AgentConfiguration, _ storage: SQLitePoolStorage, _ stored: consuming StoredPool,
         _ hypervisor: any HypervisorPort, _ network: PeerNetwork, _ renewal: CertificateRenewal, _ volumes: any VolumePort,
-        _ backups: any BackupPort, _ checks: any ServerCheckPort, _ power: any PowerPort, _ eventLoop: any EventLoop
+        _ backups: any BackupPort, _ writes: any WriteRecordPort, _ checks: any ServerCheckPort, _ power: any PowerPort,
+        _ eventLoop: any EventLoop
     ) async throws -> AgentLoop {
         let identity = AgentIdentity(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server),
@@ -360,6 +362,7 @@ struct AgentProcess {
             holder: leases.makeHolder(), slots: leases.slots)
         ports.power = power
         ports.backups = backups
+        ports.writes = writes
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, watch: watch, log: log)
     }
 }

@@ -137,8 +137,8 @@ package struct BackupResultDocument: APIObject {
             Field("readMiB", "The data that it has read."),
             Field("addedMiB", "The data that the target did not have yet, before compression."),
             Field(
-                "reading", .words(["changes", "no-base", "unsupported", "tracking-wrong"]),
-                "`changes` if it has read only what changed. `unsupported` storage is always read completely."),
+                "reading", .words(["changes", "no-base", "unsupported", "record-lost", "other-use", "tracking-wrong"]),
+                "`changes` if it has read only what changed. The other words tell why it has read a whole disk."),
             Field("fault", "The failure of the last attempt."),
             Field("task", "The task that has not ended."),
         ])
