@@ -84,7 +84,7 @@ chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
 
 bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
-	@Tests/System/run_all.py --show instructions bench-pool bench-api bench-data bench-shared
+	@Tests/System/run_all.py --show instructions bench-pool bench-api bench-data bench-shared bench-changes
 
 instructions: release ## Count the instructions of typical operations, and fail for a rise of over 10 % (WRITE=1: store the counts)
 	@Deploy/install-packages.sh instructions

@@ -3,9 +3,9 @@ import contextlib, itertools, mmap, os, shutil, signal, threading, time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from data_truth import ALERT, BIN, CHANGE, FREE, GOOD, HEALED, KEPT, MOMENT, OWNER, PLAN, READABLE, Auditor
+from data_truth import ALERT, BIN, CHANGE, FREE, GOOD, HEALED, KEPT, MOMENT, OWNER, PLAN, READABLE, RECORD, Auditor
 from data_world import MIB, Moment, Pool, Refused
-from servers import Failure, wait
+from servers import NAMES, Failure, wait
 
 STEPS = {}
 
@@ -582,6 +582,62 @@ def dead_server(turn):
         except Failure as failure:
             cause = failure
         turn.check(FREE, not cause, f"No backup succeeds after a server has died in a check. {cause}")
+
+
+@step
+def recorded_writes(turn):
+    """The guest writes before and after each event. The backup must have both writes, and must tell why it reads more."""
+    with contextlib.closing(Pool(turn.site, "trio", servers=3)) as pool:
+        pool.add_repository(pool.folder / "main")
+        pool.add_target(turn.site.new_target())
+        pool.ovm("vm create guest --memory 64M --disk 32M")
+        path, = pool.paths("guest").values()
+
+        def write(piece=None):
+            with open(path, "r+b") as file:
+                file.seek((turn.chance.randrange(8) if piece is None else piece) * 4 * MIB + turn.chance.randrange(MIB))
+                file.write(turn.chance.randbytes(512))
+
+        def place():
+            return NAMES.index(pool.get("vms/guest")["server"])
+
+        def restart(meanwhile=lambda: None):
+            pool.ovm("vm stop guest --force")
+            meanwhile()
+            pool.ovm("vm start guest")
+
+        def kill_agent():
+            server = pool.servers[place()]
+            server.end_agent()
+            write()
+            server.start_agent()
+            wait("the agent", lambda: pool.ovm("vm reboot guest --force") is not None)
+
+        def lose_journal():
+            shutil.rmtree(pool.servers[place()].data / "run/writes")
+            restart()
+
+        for piece in range(8):
+            write(piece)
+        pool.ovm("vm start guest")
+        pool.ovm("backup run guest")
+        events = [
+            ("a stop", restart, "changes"), ("a killed agent", kill_agent, "changes"),
+            ("a migration", lambda: pool.ovm(f"vm migrate guest --to {NAMES[(place() + 1) % 3]}"), "changes"),
+            ("a write while it is off", lambda: restart(lambda: (time.sleep(0.02), write())), "other-use"),
+            ("a lost journal", lose_journal, "record-lost")]
+        for what, event, reading in turn.chance.sample(events, len(events)):
+            write()
+            event()
+            write()
+            pool.ovm("backup run guest")
+            result, = (result for machine in pool.get("backup-status")["machines"] for result in machine["results"])
+            # Three writes, and one piece of the audit.
+            is_right = result["reading"] == reading and (reading != "changes" or result["readMiB"] <= 16)
+            turn.check(RECORD, is_right, f"After {what}, the backup has read {result['readMiB']} MiB ({result['reading']}).")
+            pool.ovm(f"backup restore {result['backup']} --as copy")
+            turn.verdict.compare_disks(f"The backup after {what}", pool.look("guest").disks, pool.look("copy").disks)
+            pool.discard("copy")
 
 
 def describe(pool):

@@ -11,6 +11,7 @@ ALERT = "a fault has an alert"
 OWNER = "a target has one owner"
 PLAN = "a plan that is done has backups"
 MOMENT = "a backup shows one moment"
+RECORD = "a backup reads the changes"
 FREE = "a dead job blocks nothing"
 BIN = "former disks stay"
 BYTES = "bytes"
@@ -18,7 +19,7 @@ SIZE = "exact size"
 CHANGE = "an acknowledged change stays"
 SETTINGS = "settings"
 WORKS = "the manual's commands work"
-ROWS = [GOOD, KEPT, HEALED, READABLE, ALERT, OWNER, PLAN, MOMENT, FREE, BIN, BYTES, SIZE, CHANGE, SETTINGS, WORKS]
+ROWS = [GOOD, KEPT, HEALED, READABLE, ALERT, OWNER, PLAN, MOMENT, RECORD, FREE, BIN, BYTES, SIZE, CHANGE, SETTINGS, WORKS]
 
 
 class Verdict:

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Snapshots and backups of a writing guest, in one emulated server: on XFS, on a thin pool of LVM, and in a folder without clones.
 #
-#   backup.sh PROGRAM [PART...]     the parts are xfs, thin, plain and freeze; all of them by default
+#   backup.sh PROGRAM [PART...]     the parts are xfs, thin, plain, changes and freeze; all of them by default
+#   MEASURE=1 backup.sh ...         the part `changes` prints its figures on XFS instead
 #
 # Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
 #
 # The guest writes a growing number to xvda and then to xvdb, and appends numbered blocks to xvdc. So the two numbers show whether copies
 # are of one moment, and the blocks whether a write is lost. The rest of xvdc has random data.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="xfs thin plain freeze"
+parts=${*:2} all_parts="xfs thin plain changes freeze"
 servers=1
 export SPARE=2048 TOOLS=1 MEMORY=1536 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-2}
 . "$(dirname "$0")/agent-steps.sh"
@@ -114,7 +115,7 @@ head -c $((6 << 20)) /dev/urandom > "$SHARE/random"
 needs "the server boots" './boot.sh up 1; free_clocks'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"; ./dom0.sh 1 "ovm --version"'
 needs "a thin pool and XFS" 'in_dom0 "modprobe -a dm-thin-pool xfs fuse; lvm vgcreate vg0 /dev/spare
-  lvm lvcreate --type thin-pool -L 1G -n thin vg0; lvm lvcreate -L 600M -n files vg0; mkfs.xfs -q /dev/vg0/files
+  lvm lvcreate --type thin-pool -L 1G -n thin vg0; lvm lvcreate -L 960M -n files vg0; mkfs.xfs -q /dev/vg0/files
   mkdir -p /disk/xfs /disk/plain /disk/target; mount -t xfs /dev/vg0/files /disk/xfs"'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'
@@ -131,8 +132,9 @@ lives() {
   step "$1: a guest writes" "writer $1"
   step "$1: a snapshot shows one moment" "snapshots $1"
   step "$1: the first backup" "backs_up $1 $2"
-  step "$1: the next backup" "backs_up $1 $3; [ $1 = plain ] || [ \$(result $1 readMiB) -le 12 ]"
+  step "$1: the next backup" "backs_up $1 $3; [ \$(result $1 readMiB) -le 12 ]"
   step "$1: nothing is left" is_clean
+  [ "$1" != xfs ] || step "$1: no clone stays as a base" 'in_dom0 "! ls -A /disk/xfs/.bases | grep ."'
   step "$1: the agent is killed in a backup" "survives_kill $1"
   [ "$1" != plain ] || step "$1: the temporary store is full" overflows
   step "$1: a backup after a power-off" "pool vm stop $1 --force; backs_up $1 $3"
@@ -141,7 +143,20 @@ lives() {
 }
 lives xfs no-base changes
 lives thin no-base changes
-lives plain unsupported unsupported
+lives plain no-base changes
+
+# --- The record of written blocks ---
+
+. ./changes.sh
+storage_read() {
+  in_dom0 "dd if=$1 bs=1M iflag=direct 2>/dev/null | cat > /host/read"
+  cat "$SHARE/read"
+}
+if wants changes && [ -n "${MEASURE:-}" ]; then
+  marked=measured home=xfs measures_changes
+elif wants changes; then
+  for home in xfs plain; do marked=marked-$home records_changes 'kill_agent; marks 5; start_agent'; done
+fi
 
 # --- The freeze ---
 

@@ -204,7 +204,7 @@ touch "$into/etc/mtab"
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
   bridge xen-netback xen-blkback loop dm-mod nf_tables nft_objref nft_meta_bridge)
 on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
-  xen-blkfront vxlan dm-snapshot dm-mirror nbd fuse veth nft_limit nft_fwd_netdev nft_dup_netdev)
+  xen-blkfront vxlan dm-snapshot dm-era dm-mirror nbd fuse veth nft_limit nft_fwd_netdev nft_dup_netdev)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name

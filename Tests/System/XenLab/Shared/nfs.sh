@@ -2,6 +2,7 @@
 address=nfs://$filer/vms
 options=()
 own_parts=smb
+. "$lab/Shared/changes.sh"
 
 storage_create() {
   mkdir -p "$store"/{vms,iso,backup,samba} /run/{rpcbind,ganesha,samba}

@@ -3,6 +3,7 @@ lun=san:360000000000000000e0000000001000
 address=${lun}1
 options=(--iscsi "$filer,$second_portal" --chap-user ovm --password-file "$work/secret")
 own_parts="path lock"
+. "$lab/Shared/changes.sh"
 
 storage_create() {
   truncate -s 1G "$store/lun1"
