@@ -70,6 +70,19 @@ struct FolderTargetTests {
         #expect(read == [1, 3])
     }
 
+    @Test("several programs restore the folders of one disk")
+    func sharesRestore() async throws {
+        let scene = try Scene {
+            $0.quickStart = .seconds(3_600)
+            $0.sharedPieces = 1
+        }
+        try scene.write([0, 255, 256, 257])
+
+        let backup = try await scene.backUp(scene.content(pieces: 258, less: 512, stamps: [0: 5, 255: 6, 256: 6, 257: 7])).backup
+
+        try await scene.expectRestore(backup)
+    }
+
     @Test("without the right to mount, a small backup is made from a copy")
     func copies() async throws {
         let scene = try Scene { $0.fuseDevice = "/dev/null" }

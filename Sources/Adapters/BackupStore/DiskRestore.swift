@@ -26,29 +26,57 @@ struct DiskRestore {
         self.destination = destination
     }
 
+    /// Restores a disk, unless several programs should share that work.
+    ///
+    /// - Returns: the folders that `run(folder:)` must still restore.
     static func run(
-        disk name: String, of backup: String, from restic: Restic, into destination: RestoreDestination, _ progress: ProgressReport
-    ) throws(BackupError) {
-        let program = restic.program(try Restic.dump(name, of: backup))
-        for isLast in [false, true] {
-            do throws(BackupError) {
-                guard let disk = try restic.manifest(of: backup).disks.first(where: { $0.name == name }) else {
-                    throw BackupError(.notFound, "the backup has no disk \(name)")
-                }
-                guard disk.bytes == destination.bytes else { throw BackupError(.damaged, "the manifest has another size for \(name)") }
-                var stream = DiskRestore(disk, into: destination)
-                let total = disk.dataPieces * BackupImage.pieceBytes
-                if total > 0 {
-                    try restic.run(program) { (part) throws(BackupError) in
-                        try stream.add(part)
-                        progress.note(stream.doneBytes, of: total)
-                    }
-                }
-                return try stream.finish()
-            } catch {
-                // A restore takes no lock, so a prune may have moved the data to other packs.
-                guard !isLast, Faults.isAbsence(error) else { throw error }
+        disk name: String, of backup: String, from restic: Restic, into destination: RestoreDestination, mayShare: Bool,
+        _ progress: ProgressReport
+    ) throws(BackupError) -> [Manifest.Disk] {
+        let arguments = try Restic.dump(name, of: backup)
+        let settings = restic.call.settings
+        return try despitePrune { () throws(BackupError) -> [Manifest.Disk] in
+            let began = ContinuousClock.now
+            guard let disk = try restic.manifest(of: backup).disks.first(where: { $0.name == name }) else {
+                throw BackupError(.notFound, "the backup has no disk \(name)")
             }
+            guard disk.bytes == destination.bytes else { throw BackupError(.damaged, "the manifest has another size for \(name)") }
+            // Each restic loads the whole index. A slow start shows a large one, for which Domain-0 may lack the memory.
+            let folders = mayShare && ContinuousClock.now - began < settings.quickStart ? disk.folders : []
+            if folders.count > 1, disk.dataPieces >= Int64(folders.count) * settings.sharedPieces { return folders }
+            try copy(disk, arguments, restic, destination, progress)
+            return []
+        }
+    }
+
+    /// The destination reads as zeros.
+    static func run(folder: Manifest.Disk, of backup: String, from restic: Restic, into destination: RestoreDestination) throws(BackupError)
+    {
+        let path = "/\(folder.name)/\(Names.folder(Int(folder.pieces[0][0]) / Names.piecesInFolder))"
+        try despitePrune { () throws(BackupError) in
+            try copy(folder, ["dump", "--no-lock", backup, path], restic, destination, ProgressReport { _ in })
+        }
+    }
+
+    private static func copy(
+        _ disk: Manifest.Disk, _ arguments: [String], _ restic: Restic, _ destination: RestoreDestination, _ progress: ProgressReport
+    ) throws(BackupError) {
+        var stream = DiskRestore(disk, into: destination)
+        let total = disk.dataPieces * BackupImage.pieceBytes
+        if total > 0 {
+            try restic.run(restic.program(arguments)) { (part) throws(BackupError) in
+                try stream.add(part)
+                progress.note(stream.doneBytes, of: total)
+            }
+        }
+        try stream.finish()
+    }
+
+    /// A restore takes no lock, so a prune may have moved the data to other packs.
+    private static func despitePrune<Value>(_ work: () throws(BackupError) -> Value) throws(BackupError) -> Value {
+        do throws(BackupError) { return try work() } catch {
+            guard Faults.isAbsence(error) else { throw error }
+            return try work()
         }
     }
 
@@ -109,7 +137,7 @@ struct DiskRestore {
 /// The file or device that a restore fills, from its beginning to its end.
 final class RestoreDestination {
     /// The bytes after which the destination is synced. A large backlog would delay the writes of guests.
-    private static let syncBytes = 32 << 20
+    private static let syncBytes = 8 << 20
     private static let page = 4_096
 
     let bytes: Int64
@@ -120,6 +148,10 @@ final class RestoreDestination {
     /// The end of the last write.
     private var position: Int64 = 0
     private var unsynced = 0
+    /// The bytes that the kernel writes to the disk now.
+    private var writing: Range<Int64> = 0..<0
+    /// The place of the first byte that is not synced.
+    private var firstUnsynced = Int64.max
 
     init(path: String, bytes: Int64, isZeroed: Bool, call: StoreCall) throws(BackupError) {
         self.bytes = bytes
@@ -176,10 +208,17 @@ final class RestoreDestination {
             done += count
         }
         unsynced += done
+        firstUnsynced = min(firstUnsynced, offset)
         guard unsynced >= Self.syncBytes else { return }
         unsynced = 0
-        guard ovm_finish_write(descriptor, 0, 0) == 0 else { throw Self.failure() }
-        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+        // restic continues while the disk takes one batch.
+        if !writing.isEmpty {
+            guard ovm_finish_write(descriptor, writing.lowerBound, Int64(writing.count)) == 0 else { throw Self.failure() }
+            posix_fadvise(descriptor, off_t(writing.lowerBound), writing.count, POSIX_FADV_DONTNEED)
+        }
+        writing = firstUnsynced..<offset + Int64(done)
+        firstUnsynced = .max
+        guard ovm_begin_write(descriptor, writing.lowerBound, Int64(writing.count)) == 0 else { throw Self.failure() }
     }
 
     private static func failure(_ code: Int32 = errno) -> BackupError {

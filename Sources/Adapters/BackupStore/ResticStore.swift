@@ -7,6 +7,8 @@ import ServerEnvironment
 package final class ResticStore: BackupStorePort {
     /// The time that a cancelled call gets to end its programs. Only storage that hangs needs more.
     private static let grace: DispatchTimeInterval = .seconds(15)
+    /// The number of programs that restore one disk at the same time.
+    private static let restorers = 4
 
     private let settings: BackupStoreSettings
     private let threads = CallThreads(name: "ovm.backup", most: 32, mostWaiting: 256)
@@ -66,11 +68,47 @@ package final class ResticStore: BackupStorePort {
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool = true,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) {
-        try await run(on: target) { (restic) throws(BackupError) in
-            let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
-            let reader = usesCache ? restic : restic.withEmptyCache
-            try DiskRestore.run(disk: disk, of: backup, from: reader, into: destination, ProgressReport(progress))
+        // Without the cache, each restic would fetch the index again.
+        for mayShare in [isZeroed && usesCache, false] {
+            let folders = try await run(on: target) { (restic) throws(BackupError) -> [Manifest.Disk] in
+                let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
+                let reader = usesCache ? restic : restic.withEmptyCache
+                return try DiskRestore.run(
+                    disk: disk, of: backup, from: reader, into: destination, mayShare: mayShare, ProgressReport(progress))
+            }
+            guard let failure = await restore(folders, of: backup, in: target, into: path, progress) else { return }
+            // One restic tells a missing folder from a deleted backup. It also needs less memory, and only one connection.
+            guard [.notFound, .local, .other].contains(failure.kind) else { throw failure }
         }
+    }
+
+    /// Returns the first failure, when all programs have ended.
+    private func restore(
+        _ folders: [Manifest.Disk], of backup: String, in target: BackupAccess, into path: String, _ progress: @Sendable (Int) -> Void
+    ) async -> BackupError? {
+        await withTaskGroup(of: BackupError?.self) { (group) -> BackupError? in
+            defer { group.cancelAll() }
+            var begun = 0
+            for done in folders.indices {
+                for folder in folders[begun..<min(folders.count, done + Self.restorers)] {
+                    group.addTask { await self.restore(folder, of: backup, in: target, into: path) }
+                    begun += 1
+                }
+                if let ended = await group.next(), let failure = ended { return failure }
+                progress((done + 1) * 1_000 / folders.count)
+            }
+            return nil
+        }
+    }
+
+    private func restore(_ folder: Manifest.Disk, of backup: String, in target: BackupAccess, into path: String) async -> BackupError? {
+        do throws(BackupError) {
+            try await run(on: target) { (restic) throws(BackupError) in
+                let destination = try RestoreDestination(path: path, bytes: folder.bytes, isZeroed: true, call: restic.call)
+                try DiskRestore.run(folder: folder, of: backup, from: restic, into: destination)
+            }
+            return nil
+        } catch { return error }
     }
 
     package func salvage(
@@ -190,6 +228,10 @@ package struct BackupStoreSettings: Sendable {
     package var answerLimit = Duration.seconds(45)
     /// The time to list a folder of a guest, to find a file, or to pass on the next mebibyte of it.
     package var fileLimit = Duration.seconds(120)
+    /// Several programs share a restore only if restic reads the manifest within this time.
+    var quickStart = Duration.seconds(3)
+    /// They also need so many pieces in an average folder, because each folder costs one start.
+    var sharedPieces: Int64 = 128
 
     package init(folder: String) { self.folder = folder }
 }

@@ -190,6 +190,9 @@ static inline int ovm_name_thread(const char *name) { return (int)syscall(SYS_pr
 /* A pipe that no other child process inherits; pipe2(2). */
 static inline int ovm_pipe(int ends[2]) { return (int)syscall(SYS_pipe2, ends, O_CLOEXEC); }
 
+/* Sets the capacity of a pipe; fcntl(2). */
+static inline int ovm_resize_pipe(int end, int bytes) { return fcntl(end, 1031 /* F_SETPIPE_SZ */, bytes); }
+
 /* Closes all files of the agent in a child, except the standard three; posix_spawn_file_actions_addclosefrom_np, glibc 2.34. */
 extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *actions, int from);
 static inline int ovm_keep_files_from_child(posix_spawn_file_actions_t *actions) {

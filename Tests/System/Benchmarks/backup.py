@@ -3,13 +3,15 @@
 
 usage: backup.py OVM [--mebibytes 20480] [--seconds 10] [--folder /var/tmp] [--json FILE]
 
---mebibytes is the size of the disk for the daily backup. The disk for the snapshot has half of it, and the template of the clones a
-twentieth. The repository and the targets are two new XFS file systems on loop devices in --folder, which needs 45 GiB with the defaults.
+--mebibytes is the size of the disk for the daily backup. Those for the snapshot and the restore have half of it, and the template a
+twentieth. The repository and the targets are two new XFS file systems on loop devices in --folder, which needs 55 GiB with the defaults.
 Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
 
 All programs have their default settings, and encrypt. The bytes that they read are counted at the loop device, with an empty cache. The
 large disk repeats most of its data. That shortens the first backups, which are not measured. The hosts are simulated, so the guest is a
 thread that writes to the disk's file. Its waits lack the time that `dmsetup` takes. Prints a table, and writes it as JSON with --json.
+
+Simulated hosts have no `dm-era`, so these disks keep a clone as their base. The suite `bench-changes` measures the record of writes.
 """
 import argparse, glob, json, mmap, os, random, shutil, signal, subprocess, sys, tempfile, time
 
@@ -153,6 +155,38 @@ class Contest:
                 sys.exit("The file from the backup has wrong bytes.")
         return [row(f"one file from a backup of {self.options.mebibytes / 1024:g} GiB", "s", seconds, "the limit", 10, most=1)]
 
+    def restore(self):
+        """No two blocks are equal, because restic would load a repeated blob only once. Both times end when the disk has the data."""
+        mebibytes = self.options.mebibytes // 2
+        path = self.machine("saved", mebibytes)
+        with open(path, "r+b") as file:
+            for _ in range(mebibytes):
+                file.write(os.urandom(MEBIBYTE // 2).hex().encode())
+        self.target("saved")
+        self.back_up("saved", "saved")
+        backup = self.pool.ask("GET", "/v1/backups?vm=saved")["backups"][-1]["id"]
+        repository = f"{self.targets.path}/whole"
+        run("restic", "-r", repository, "init")
+        run("restic", "-r", repository, "backup", path)
+
+        def seconds(*command):
+            os.sync()
+            for pack in files(self.targets.path):
+                with open(pack, "rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            return storage.seconds(lambda: (run(*command), os.sync()))
+
+        other = seconds("restic", "-r", repository, "restore", "latest", "--target", f"{self.disk.path}/whole")
+        shutil.rmtree(f"{self.disk.path}/whole")
+        shutil.rmtree(repository)
+        own = seconds(*self.command("backup", "restore", backup, "--as", "restored"))
+        run("cmp", path, self.pool.ask("GET", "/v1/vms/restored")["disks"][0]["path"])
+        for name in "saved", "restored":
+            self.ovm("vm", "delete", name, "--disks")
+        bench.wait("the deletion", lambda: not self.pool.ask("GET", "/v1/volumes")["volumes"])
+        self.ovm("storage", "empty-bin", "bench")
+        return [row(f"restore of {mebibytes / 1024:g} GiB", "s", own, "restic", other, most=1)]
+
     def rate(self, path):
         """Returns a guest's writes in a second."""
         os.sync()
@@ -229,7 +263,7 @@ def main():
         started.append(storage.FileSystem(f"{options.folder}/targets", options.mebibytes + 1024))
         started.append(bench.Pool(os.path.abspath(options.program), options.folder))
         contest = Contest(started[2], started[0], started[1], options)
-        rows = contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
+        rows = contest.restore() + contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
         storage.show([line | {"goal": f"{line['ratio']:.3f} {line['goal']}"} for line in rows])
         if options.json:
             with open(options.json, "w") as file:

@@ -21,6 +21,24 @@ struct Manifest: Codable, Equatable {
             return stamps
         }
 
+        /// The disk once for each folder that has data, with only the pieces of that folder.
+        var folders: [Disk] {
+            let size = Int64(Names.piecesInFolder)
+            var folders: [Disk] = []
+            for run in pieces {
+                var start = run[0]
+                let end = start + run[1]
+                while start < end {
+                    let count = min(end - start, size - start % size)
+                    let former: Int64? = folders.last.map { $0.pieces[0][0] / size }
+                    if former != start / size { folders.append(Disk(name: name, bytes: bytes, pieces: [])) }
+                    folders[folders.count - 1].pieces.append([start, count, run[2]])
+                    start += count
+                }
+            }
+            return folders
+        }
+
         fileprivate var isValid: Bool {
             guard (0...Manifest.mostDiskBytes).contains(bytes) else { return false }
             var (next, count) = (Int64(0), Int64(BackupImage.pieces(in: bytes)))

@@ -53,6 +53,8 @@ struct WatchedProgram {
         let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { for descriptor in output + errors + [nothing] where descriptor >= 0 { close(descriptor) } }
         guard nothing >= 0, ovm_pipe(&output) == 0, ovm_pipe(&errors) == 0 else { throw .system("create a pipe") }
+        // restic decrypts the next blob only when the pipe has taken the last one.
+        _ = ovm_resize_pipe(output[0], 1 << 20)
         let all = Self.endingWithParent + ["nice", "-n", "\(niceness)"] + words
         let start = ProgramStart(
             path: all[0], arguments: Array(all.dropFirst()), environment: ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"] + variables,
