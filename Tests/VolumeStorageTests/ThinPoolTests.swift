@@ -64,6 +64,28 @@ struct ThinPoolTests {
         #expect(usual.count == 1 && slow == usual && silent == [Scene.identity])
     }
 
+    @Test("only the periodic look rests after a slow look, and work ends the rest")
+    func restsAfterSlowLook() async throws {
+        let lvm = try StandInLVM()
+        let storage = Scene.storage {
+            lvm.settings(&$0)
+            $0.lookTime = .seconds(120)
+        }
+        _ = await perform(storage, .prepare(lvm.place), attempt(1))
+        let usual = await storage.sightings(of: [lvm.place])
+        storage.lookPace.noteLook(at: lvm.place, from: .zero, to: WorkWatch.now() + .seconds(3_600))
+        write("1073741824||10.00|", to: lvm.folder.path + "/volumes/thin")
+
+        let resting = await storage.recentSightings(of: [lvm.place])
+        let fresh = await storage.sightings(of: [lvm.place])
+        storage.lookPace.noteLook(at: lvm.place, from: .zero, to: WorkWatch.now() + .seconds(3_600))
+        _ = await perform(storage, .prepare(lvm.place), attempt(2))
+        let afterWork = await storage.recentSightings(of: [lvm.place])
+
+        #expect(usual.count == 1 && resting == usual)
+        #expect(fresh.isEmpty && afterWork == usual)
+    }
+
     @Test("a copy is a thin snapshot, and can be larger")
     func clonesDisk() async throws {
         let lvm = try StandInLVM()

@@ -19,6 +19,7 @@ extension VolumeStorage {
     ) async -> StorageOperationResult {
         let held = await holdDevices(of: operation)
         defer { active.release(held) }
+        defer { lookPace.endRests() }
         do throws(StorageStop) { return .done(try await carryOut(operation, attempt, progress)) } catch {
             switch error {
             case .cancelled: return .cancelled

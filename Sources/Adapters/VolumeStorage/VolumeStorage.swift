@@ -38,6 +38,7 @@ package final class VolumeStorage: VolumePort {
     let pace: CopyPace
     let soundPackages = SoundPackages()
     let memory = Mutex(Memory())
+    let lookPace = LookPace()
     private let trials = CloningTrials()
     private let binSizes = BinSizes()
     let guests: GuestDevices?
@@ -108,6 +109,19 @@ package final class VolumeStorage: VolumePort {
         }
     }
 
+    package func recentSightings(of places: [RepositoryPlace]) async -> [RepositorySighting] {
+        let now = WorkWatch.now()
+        let resting = Set(places.filter { lookPace.isResting($0, at: now) })
+        memory.withLock { memory in
+            // A rest is no silence of the storage.
+            for place in resting where !memory.looks.contains(place) { memory.sightings[place]?.time = now }
+        }
+        let known = resting.compactMap { lastSighting(of: $0) }
+        let fresh = await sightings(of: places.filter { !resting.contains($0) })
+        let others = known.filter { old in !fresh.contains { $0.identity == old.identity } }
+        return (fresh + others).sorted { $0.identity < $1.identity }
+    }
+
     package func silent(among places: [RepositoryPlace]) -> [UniqueIdentifier] {
         let now = WorkWatch.now()
         return memory.withLock { memory in
@@ -127,6 +141,7 @@ package final class VolumeStorage: VolumePort {
         do throws(StorageStop) {
             let sighting = try await questions.of([place.location]).ask(within: settings.lookTime) { () throws(StorageStop) in
                 defer { end.reach() }
+                let start = WorkWatch.now()
                 let sighting: RepositorySighting?
                 do throws(StorageStop) { sighting = try engine.look() } catch {
                     self.memory.withLock { $0.sightings[place] = nil }
@@ -134,6 +149,7 @@ package final class VolumeStorage: VolumePort {
                 }
                 // This also counts if nobody waits any more.
                 self.memory.withLock { $0.sightings[place] = sighting.map { ($0, WorkWatch.now()) } }
+                if sighting != nil { self.lookPace.noteLook(at: place, from: start, to: WorkWatch.now()) }
                 return sighting
             }
             if sighting != nil { expireBin(of: place, engine) }

@@ -12,6 +12,9 @@ package protocol VolumePort: StorageConnectionPort {
     /// not answer.
     func sightings(of places: [RepositoryPlace]) async -> [RepositorySighting]
 
+    /// Like `sightings`, for periodic reports. Local storage whose look is slow may repeat its last answer for a minute.
+    func recentSightings(of places: [RepositoryPlace]) async -> [RepositorySighting]
+
     /// The identities of those repositories that `sightings` has seen, and that have not answered it for some seconds since.
     func silent(among places: [RepositoryPlace]) -> [UniqueIdentifier]
 
@@ -243,4 +246,6 @@ package struct VolumeError: Error, Hashable, Sendable {
 
 extension VolumePort {
     package func silent(among places: [RepositoryPlace]) -> [UniqueIdentifier] { [] }
+
+    package func recentSightings(of places: [RepositoryPlace]) async -> [RepositorySighting] { await sightings(of: places) }
 }

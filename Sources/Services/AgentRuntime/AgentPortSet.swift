@@ -48,7 +48,7 @@ extension HypervisorPort {
     package func facts(seeing places: [RepositoryPlace], through volumes: (any VolumePort)?) async throws(HypervisorError) -> ServerFacts {
         var facts = try await self.facts()
         guard let volumes else { return facts }
-        if !places.isEmpty { facts = facts.seeing(await volumes.sightings(of: places)) }
+        if !places.isEmpty { facts = facts.seeing(await volumes.recentSightings(of: places)) }
         facts.connections = volumes.connectionFacts()
         return facts
     }
