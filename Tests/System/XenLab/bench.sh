@@ -12,6 +12,8 @@
 # - `xl` is timed inside Domain-0. `ovm` is timed from the start of its client on this machine, as an operator would use it.
 # - The agents are frozen during the turns of `xl`, so that its times have nothing of ovm.
 # - `xl migrate` encrypts with ssh. Domain-0 has none, so socat encrypts with TLS, as ovm does.
+# - The idle Domain-0 of server 1 is measured for IDLE (60) seconds: without ovm, with the agent, and with the lease holder too. The pool
+#   has no shared storage, so the holder writes no beats.
 #
 # Each tool has ROUNDS (3) turns, and migrates in MIGRATIONS (1) of them. Then it has CROWDS (1) turns with ten guests. Run nothing else on
 # this machine meanwhile: a change of its load changes the ratios.
@@ -19,6 +21,7 @@ program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
 export MEMORY=${MEMORY:-1920} DOM0_MEMORY=${DOM0_MEMORY:-512}
 . "$(dirname "$0")/agent-steps.sh"
+. ./costs.sh
 
 # The guests have the least weight. Otherwise the boot of a guest would count for the tool that still works beside it.
 settings='cpu_weight = 1
@@ -110,6 +113,9 @@ define() {
 
 needs "two servers boot" './boot.sh up 2'
 needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done'
+# libxl takes a jump of the wall clock for a timeout, and `xl` is timed by that clock.
+needs "programs are counted" 'for id in $servers; do in_dom0 -$id "kill \$(pidof lab-clock) || true"; done; trace_programs'
+needs "idle without ovm" 'idles "without ovm"'
 needs "a pool is created" 'found; start_agent 1; joins 2'
 pool_file
 needs "the machines are defined" 'define guest own; for name in $crowd; do define $name own-$name; done
@@ -134,7 +140,13 @@ for round in $(seq "${CROWDS:-1}"); do
   needs "ten at once, round $round: xl" crowd_of_xl
   needs "ten at once, round $round: ovm" crowd_of_ovm
 done
+needs "idle with the agent" 'idles agent'
+needs "idle with the lease holder" './run-binary.sh --background 1 "$program" lease-holder
+  in_dom0 -1 "until_true $PATIENCE grep -q lease.holder.has.started /var/log/ovm/ovm.log"
+  idles "agent and holder"'
 
+echo
+cat "$work/costs"
 python3 - "$work/times" <<'PYTHON'
 import statistics, sys
 rows = [line.split() for line in open(sys.argv[1])]
