@@ -102,6 +102,25 @@ struct ThinPoolTests {
             ])
     }
 
+    @Test("a snapshot starts LVM five times for a disk, and a later attempt knows the clone by its note")
+    func takesSnapshot() async throws {
+        let lvm = try StandInLVM()
+        let storage = await storage(lvm)
+        _ = await perform(storage, .create(lvm.volume("web"), size: Mebibytes(4)), attempt(5))
+        write("content", to: lvm.folder.path + "/vg0/web")
+        write("", to: lvm.folder.path + "/log")
+        let clone = VolumeClone(lvm.volume("moment", number: 2), of: lvm.volume("web"), size: Mebibytes(4), isInUse: false)
+
+        let result = await perform(storage, .snapshot([clone]), attempt(6))
+        let lines = (read(lvm.folder.path + "/log") ?? "").split(separator: "\n")
+        let commands = lines.map { line in String(line.prefix { $0 != " " }) }
+        let repeated = await perform(storage, .snapshot([clone]), attempt(6, 2))
+
+        #expect(commands == ["lvs", "lvs", "lvcreate", "lvs", "lvrename"])
+        #expect(result == .done(StorageFindings(size: Mebibytes(4))) && repeated == result)
+        #expect(read(lvm.folder.path + "/vg0/moment") == "content")
+    }
+
     @Test("a deleted disk stays in the bin, and an old task leaves a newer disk alone")
     func deletesDisk() async throws {
         let lvm = try StandInLVM()

@@ -100,6 +100,9 @@ protocol StorageEngine: Sendable {
     /// `requireNotOutdated` and `activate` in one call, for storage with slow questions.
     func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop)
 
+    /// Refuses a disk that is outdated or cut short.
+    func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop)
+
     /// `requireSound` and a shared draft in one call, without any device. Returns false if the engine has no such shortcut.
     func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool
 

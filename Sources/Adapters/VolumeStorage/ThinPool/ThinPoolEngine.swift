@@ -142,15 +142,7 @@ struct ThinPoolEngine: StorageEngine {
         let name = draftName(file, attempt)
 
         if let original {
-            // A snapshot of a running machine's disk is consistent: LVM stops the writes for a moment. Without `--setactivationskip n` the
-            // volume would be missing after a boot. With `--snapshot` instead of the type, LVM would ask for the kernel module dm-snapshot.
-            // Thin pools do not need that module, and the agent's service must not load any.
-            try lvm.run(
-                [
-                    "lvcreate", "--type", "thin", "--setactivationskip", "n", "--name", name,
-                    "\(lvm.group)/\(original)",
-                ], to: "clone \(lvm.group)/\(original)")
-
+            try snapshot(original, as: name)
         } else {
             try lvm.run(
                 [
@@ -161,6 +153,21 @@ struct ThinPoolEngine: StorageEngine {
                 ], to: "create the disk \"\(file)\"")
         }
         return VolumeDraft(file: try openDevice(name, O_RDWR), isShared: original != nil)
+    }
+
+    /// The draft gets its note at once, which saves one change of LVM's metadata.
+    func beginClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        let note = VolumeNote(clone.place.label, of: owner, job: attempt.job)
+        try snapshot(clone.original.file, as: draftName(clone.place.file, attempt), options: LogicalVolumes.tagging(note.tags))
+        return true
+    }
+
+    private func snapshot(_ original: String, as name: String, options: [String] = []) throws(StorageStop) {
+        // A snapshot of a running machine's disk is consistent: LVM stops the writes for a moment. Without `--setactivationskip n` the
+        // volume would be missing after a boot. With `--snapshot` instead of the type, LVM would ask for the kernel module dm-snapshot.
+        // Thin pools do not need that module, and the agent's service must not load any.
+        let command = ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--name", name]
+        try lvm.run(command + options + ["\(lvm.group)/\(original)"], to: "clone \(lvm.group)/\(original)")
     }
 
     /// LVM refuses an extension to the present size.
@@ -187,11 +194,13 @@ struct ThinPoolEngine: StorageEngine {
         if let findings = try finished(volume, attempt.job, volumes) { return findings }
         guard let draft = volumes.first(where: { $0.name == name }) else { throw .cancelled }
         try extend(draft, to: size.bytes)
-        try mark(draft, volume.label, attempt.job)
+        if draft.note != VolumeNote(volume.label, of: owner, job: attempt.job) { try mark(draft, volume.label, attempt.job) }
         try openDevice(name, O_RDWR).sync()
         try stop.check()
         // LVM never renames to a name that exists.
         try lvm.run(["lvrename", lvm.group, name, file], to: "rename the new disk to \"\(file)\"")
+        // Only LVM knows how far it has rounded an extension up.
+        guard draft.bytes < size.bytes else { return StorageFindings(size: Mebibytes(roundingUp: draft.bytes)) }
         guard let findings = try finished(volume, attempt.job, lvm.volumes()) else { throw .cancelled }
         return findings
     }
@@ -231,6 +240,12 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     func note(of file: String) throws(StorageStop) -> VolumeNote? { try require(file).note }
+
+    /// One listing serves both checks.
+    func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
+        try requireNotOutdated(volume, of: pool, note: require(volume.file).note)
+        if volume.size > .zero { try requireWhole(volume, bytes: openDevice(volume.file, O_RDONLY).length()) }
+    }
 
     func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
         let found = try require(volume.file)
