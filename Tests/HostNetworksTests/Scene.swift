@@ -21,9 +21,11 @@ final class Scene: Sendable {
         namespace = await Self.onThread { Self.unshare(Self.networkNamespace) == 0 ? open("/proc/thread-self/ns/net", O_CLOEXEC) : -1 }
         try #require(namespace >= 0)
         let standIns = [
-            "xenstore-read": "cat \(folder)/store/$1", "xenstore-ls": "cat \(folder)/report", "xenstore-write": "echo $2 > \(folder)/error",
+            "xenstore-read": "cd \(folder)/store && cat $*", "xenstore-ls": "cat \(folder)/report",
+            "xenstore-write": "echo $2 > \(folder)/error; echo $* > \(folder)/written",
             "vif-bridge": """
             [ $2 = type_if=tap ] && port=$INTERFACE || port=$vif
+            echo $1 >> \(folder)/calls
             case $1 in
               online | add) ip link set $port address fe:ff:ff:ff:ff:ff master $(xenstore-read $XENBUS_PATH/bridge) up ;;
               *) ip link set $port down nomaster ;;

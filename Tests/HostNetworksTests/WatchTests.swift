@@ -19,6 +19,37 @@ struct WatchTests {
         #expect(try await scene.run("cat error").hasSuffix("Start its virtual machine with ovm."))
     }
 
+    @Test("the hook gives the port and the guest the MTU of the interface, or else that of the bridge", arguments: [true, false])
+    func setsMTU(hasOwn: Bool) async throws {
+        let scene = try await Scene()
+        try await scene.agent().prepare([guest(1)])
+        try await scene.run("ip link set lan mtu 9000; mkdir -p store/backend/vif/3/1")
+        if hasOwn { try await scene.run("echo 1400 > store/backend/vif/3/1/mtu") }
+
+        let port = try await scene.attach("vif3.1", guest(1))
+
+        let mtu = hasOwn ? 1_400 : 9_000
+        try await scene.run("ip -o link show vif3.1 | grep 'mtu \(mtu) .*master lan .*fe:ff:ff:ff:ff:ff'")
+        #expect(try await scene.run("cat written") == "/local/domain/3/device/vif/1/mtu \(mtu) backend/vif/3/1/hotplug-status connected")
+        _ = port.frames()
+    }
+
+    @Test("Xen's script runs only for the hook of an administrator, and the port has its filter in both cases", arguments: [true, false])
+    func servesHooks(hasHook: Bool) async throws {
+        let scene = try await Scene()
+        try await scene.agent().prepare([guest(1)])
+        try await scene.run("touch calls; install -D -m \(hasHook ? 700 : 600) /dev/null vif-post.d/own.hook")
+        let wire = try await scene.wire()
+
+        let port = try await scene.attach("vif1.0", guest(1))
+        #expect(!port.reaches(wire, with: forged) && port.reaches(wire, with: legal))
+        try await scene.call("hook", "vif1.0", isAdded: false)
+
+        #expect(try await scene.run("cat calls") == (hasHook ? "online\noffline" : ""))
+        #expect(try await scene.run("bridge link show dev vif1.0") == "")
+        _ = port.frames()
+    }
+
     @Test(
         "a new agent restores the filters",
         arguments: ["flush ruleset", "flush table netdev ovm_vif1.0", "flush chain netdev ovm_vif1.0 in"])

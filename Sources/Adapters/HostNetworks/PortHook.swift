@@ -20,6 +20,9 @@ struct PortHook {
         export PATH='\#(paths.programs.joined(separator: ":"))'
         xen='\#(paths.bridgeScript)'
         export LC_ALL=C
+        # Xen's script starts dozens of programs. It is needed only for the hooks of an administrator, which use its functions.
+        has_hooks=
+        for hook in "${xen%/*}"/vif-post.d/*.hook; do [ ! -x "$hook" ] || has_hooks=1; done
 
         fail() {
           xenstore-write "$XENBUS_PATH/hotplug-error" "${1:0:1000}" "$XENBUS_PATH/hotplug-status" error
@@ -36,22 +39,26 @@ struct PortHook {
 
         if [[ $1 == offline || $1 == remove ]]; then
           # The port leaves the bridge before it loses its filter. The agent deletes a table that stays behind.
-          "$xen" "$@"
+          [ -z "$has_hooks" ] || "$xen" "$@"
           status=$?
-          ip link set dev "$port" down 2>/dev/null
+          ip -batch - <<<"link set dev $port down"$'\n'"link set dev $port nomaster" 2>/dev/null
           nft -f - <<<"$deletion"
           exit $status
         fi
 
         # The guest cannot write to the folder of the backend.
-        mac=$(xenstore-read "$XENBUS_PATH/mac") && bridge=$(xenstore-read "$XENBUS_PATH/bridge") && mac=${mac,,} \
-          && [[ $mac =~ ^([0-9a-f]{2}:){5}[0-9a-f]{2}$ ]] || fail "xenstore has no MAC address or no bridge for $port. Retry."
+        values=$(xenstore-read "$XENBUS_PATH/mac" "$XENBUS_PATH/bridge")
+        mac=${values%%$'\n'*}
+        mac=${mac,,}
+        bridge=${values#*$'\n'}
+        [[ $mac =~ ^([0-9a-f]{2}:){5}[0-9a-f]{2}$ ]] || fail "xenstore has no MAC address or no bridge for $port. Retry."
         file='\#(paths.rules)'/$mac.nft
         [ -s "$file" ] && rules=$(<"$file") || fail "The interface $mac has no filter on this server. Start its virtual machine with ovm."
         [ "${rules%%$'\n'*}" = "# bridge $bridge" ] \
           || fail "The filter of the interface $mac is not for the bridge $bridge. Start its virtual machine with ovm."
-        # The agent ignores a port that is down. Xen's script sets it up in its last step.
-        words=$(ip link set dev "$port" down alias "ovm $mac $bridge" 2>&1) || fail "$port cannot be set down ($words). Retry."
+        # The agent ignores a port that is down. It goes up in the last step.
+        shown=$(ip -batch - 2>&1 <<<"link set dev $port down alias 'ovm $mac $bridge'"$'\n'"link show dev $bridge") \
+          || fail "$port cannot be prepared for the bridge $bridge (${shown%%$'\n'*}). Check the networks of this server."
         if [[ $rules == *'# vlan '* ]]; then
           # The VLAN devices go up and down with the port, and end with it.
           index=$(ip -o link show dev "$port")
@@ -65,7 +72,17 @@ struct PortHook {
         fi
         words=$(nft -f - 2>&1 <<<"$deletion"$'\n'"${rules//\#(PortRules.port)/$port}") \
           || fail "The filter of $port cannot be loaded (${words%%$'\n'*}). Install nftables, and use Linux 5.16 or later."
-        exec "$xen" "$@"
+        [ -z "$has_hooks" ] || exec "$xen" "$@"
+
+        # libxl writes no MTU of 1500. A port with a small MTU would lower that of the bridge.
+        mtu=$(xenstore-read "$XENBUS_PATH/mtu" 2>/dev/null) || { [[ $shown =~ \ mtu\ ([0-9]+) ]] && mtu=${BASH_REMATCH[1]}; }
+        [ "$mtu" = 1500 ] || ip link set dev "$port" mtu "$mtu" || mtu=1500
+        printf -v commands "link set dev $port %s\n" 'address \#(PortWiring.address)' "master $bridge" up
+        words=$(ip -batch - 2>&1 <<<"$commands") \
+          || fail "$port cannot join the bridge $bridge (${words%%$'\n'*}). Check the networks of this server."
+        [ "$1" = online ] || exit 0
+        numbers=${port#vif}
+        exec xenstore-write "/local/domain/${numbers%.*}/device/vif/${numbers#*.}/mtu" "$mtu" "$XENBUS_PATH/hotplug-status" connected
 
         """#
     }
