@@ -247,16 +247,23 @@ static inline void ovm_unmark_for_device_model(void) {
     char commands[32], state[32], path[512];
     snprintf(commands, sizeof commands, "qmp-libxl-%u", *ovm_logged_domain());
     snprintf(state, sizeof state, "qemu-resume.%u", *ovm_logged_domain());
-    /* Descriptors are numbered from the lowest free number, so a long gap ends the search. */
-    for (int descriptor = 3, missing = 0; missing < 1024; descriptor++) {
-        if (fcntl(descriptor, F_GETFD) < 0) {
-            missing++;
-            continue;
+    /* Each system call of a PV Domain-0 passes through Xen, so only open descriptors are tried. opendir would allocate memory. */
+    int folder = open("/proc/self/fd", O_RDONLY | O_CLOEXEC);
+    if (folder < 0) return;
+    /* The offsets in an entry of getdents64(2). */
+    enum { length_at = 16, name_at = 19 };
+    char entries[4096];
+    long count;
+    while ((count = syscall(SYS_getdents64, folder, entries, sizeof entries)) > 0) {
+        unsigned short length;
+        for (long at = 0; at < count; at += length) {
+            memcpy(&length, entries + at + length_at, sizeof length);
+            int descriptor = atoi(entries + at + name_at);
+            const char *name = descriptor < 3 ? NULL : ovm_file_name(descriptor, path, sizeof path);
+            if (name != NULL && (strcmp(name, commands) == 0 || strcmp(name, state) == 0)) fcntl(descriptor, F_SETFD, 0);
         }
-        missing = 0;
-        const char *name = ovm_file_name(descriptor, path, sizeof path);
-        if (name != NULL && (strcmp(name, commands) == 0 || strcmp(name, state) == 0)) fcntl(descriptor, F_SETFD, 0);
     }
+    close(folder);
 }
 
 static inline void ovm_prepare_child(void) {
