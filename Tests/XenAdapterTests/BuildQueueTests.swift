@@ -45,6 +45,28 @@ struct BuildQueueTests {
     @Test("builds that hang on an idle server hold up no other")
     func passesHangingBuilds() async { #expect(await observations(beside: 5, processors: 1, idle: 500) == 5) }
 
+    @Test("the next build begins at the end of the former one, also within an observation")
+    func endsObservation() async {
+        let (observed, observing) = AsyncStream.makeStream(of: Void.self)
+        let queue = BuildQueue(processors: 1) {
+            observing.finish()
+            let (never, open) = AsyncStream.makeStream(of: Void.self)
+            for await _ in never {}
+            open.finish()
+            return 0
+        }
+        let build: @Sendable () async -> BuildQueue.Outcome = {
+            for await _ in observed {}
+            return Self.done
+        }
+
+        async let first = queue.run(build)
+        async let second = queue.run(build)
+
+        let results = await [first, second]
+        #expect(results == [.done, .done])
+    }
+
     @Test(
         "a build that reached a time limit of libxl is repeated, up to a limit, and no other failure is",
         arguments: [(timeouts: 0, attempts: 1), (2, 3), (100, BuildQueue.mostAttempts)])

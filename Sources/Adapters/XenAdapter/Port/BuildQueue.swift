@@ -23,11 +23,13 @@ actor BuildQueue {
     private var running = 0
     /// Whether a build is first in the queue. Only that one observes Domain-0.
     private var hasFirst = false
+    private var observation: Task<Int, Never>?
     private var waiting: [CheckedContinuation<Void, Never>] = []
 
     /// - Parameters:
     ///   - processors: the CPUs of Domain-0, at least 1.
-    ///   - observe: waits for `window`, and returns the idle time of Domain-0 meanwhile, in thousandths of one CPU.
+    ///   - observe: waits for `window`, and returns the idle time of Domain-0 meanwhile, in thousandths of one CPU. It ends early if
+    ///     its task is cancelled.
     init(processors: Int, observe: @escaping @Sendable () async -> Int) {
         self.processors = processors
         self.observe = observe
@@ -40,6 +42,7 @@ actor BuildQueue {
             await awaitTurn()
             let outcome = await build()
             running -= 1
+            if running < processors { observation?.cancel() }
             attempts += 1
             guard outcome.hasTimedOut, attempts < Self.mostAttempts, !Task.isCancelled else { return outcome.result }
         }
@@ -49,10 +52,16 @@ actor BuildQueue {
         if hasFirst { await withCheckedContinuation { waiting.append($0) } }
         hasFirst = true
         var observations = 0
-        while running >= processors, observations < Self.mostObservations, !Task.isCancelled, await observe() < Self.room {
+        while running >= processors, observations < Self.mostObservations, !Task.isCancelled, await idleTime() < Self.room {
             observations += 1
         }
         running += 1
         if waiting.isEmpty { hasFirst = false } else { waiting.removeFirst().resume() }
+    }
+
+    private func idleTime() async -> Int {
+        let task = Task { [observe] in await observe() }
+        observation = task
+        return await task.value
     }
 }
