@@ -101,6 +101,11 @@ struct MachineBulkTests {
         }
     }
 
+    @Test("the client asks a busy server less often for its tasks", arguments: [(-900, 20), (2, 20), (200, 1_600), (9_000, 4_000)])
+    func sparesBusyServer(delay: Int, pause: Int) {
+        #expect(PoolClient.pauseAmongMany(after: APILimits.taskWait + .milliseconds(delay)) == .milliseconds(pause))
+    }
+
     @Test("the summary says how many failed, and speaks of others only if there are some")
     func summary() {
         #expect(

@@ -163,7 +163,7 @@ extension PoolClient {
     func follow(_ id: UInt64, isOneOfMany: Bool = false) async throws(ClientError) -> TaskDocument {
         let start = ContinuousClock.now
         var line = TaskLine(isTerminal: Console.isErrorTerminal, isOneOfMany: isOneOfMany)
-        return try await waitForTask(id) { task in
+        return try await waitForTask(id, isOneOfMany: isOneOfMany) { task in
             if task.hasEnded { ReportCollector.add(.task(task)) }
             if let text = line.text(of: task, after: ContinuousClock.now - start) { Console.note(text) }
         }

@@ -25,18 +25,29 @@ extension PoolClient {
         }
     }
 
+    /// A late answer shows a busy server. The requests for many tasks would take the time that the server needs for these tasks.
+    ///
+    /// - Parameter spent: the time of a request that the server has held.
+    static func pauseAmongMany(after spent: Duration) -> Duration {
+        let delay = spent - APILimits.taskWait
+        return min(max(delay * MachineBulk.width, pause), .seconds(4))
+    }
+
     /// Waits until a task has ended, with success or not.
     ///
-    /// - Parameter progress: called with the task after each request, including the last one.
+    /// - Parameters:
+    ///   - isOneOfMany: whether the caller waits for other tasks at the same time.
+    ///   - progress: called with the task after each request, including the last one.
     package func waitForTask(
-        _ id: UInt64, progress: (TaskDocument) -> Void = { _ in }
+        _ id: UInt64, isOneOfMany: Bool = false, progress: (TaskDocument) -> Void = { _ in }
     ) async throws(ClientError) -> TaskDocument {
         while true {
+            let start = ContinuousClock.now
             let task = try await call(API.showTask, String(id), query: ["wait": "true"])
             progress(task)
             if task.hasEnded { return task }
             do {
-                try await Task.sleep(for: Self.pause)
+                try await Task.sleep(for: isOneOfMany ? Self.pauseAmongMany(after: ContinuousClock.now - start) : Self.pause)
             } catch {
                 throw .cancelled
             }
