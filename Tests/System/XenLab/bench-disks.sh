@@ -5,9 +5,10 @@
 #
 #   start     until a guest with two disk files runs, while another guest has OTHERS (50) disk files
 #   write     the guest writes MEBIBYTES (64) with direct I/O, and flushes them
-#   read      it reads them with direct I/O. Xen's script serves them from the cache of Domain-0
+#   read      it reads them with direct I/O
 #
-# Each tool has ROUNDS (5) turns. The agent is frozen during the turns of `xl`.
+# Each tool has ROUNDS (5) turns. The agent is frozen during the turns of `xl`, and their loop devices get direct I/O. So neither side has
+# the cache of Domain-0. `ovm` has two turns in a round: one with a frozen agent, which shows the devices alone, and one as usual.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
 export MEMORY=${MEMORY:-1280} DOM0_MEMORY=${DOM0_MEMORY:-640}
@@ -23,15 +24,28 @@ turn_of_xl() {
   local times
   times=$(in_dom0 "kill -STOP $(agent); rm -f /var/log/xen/console/guest-*.log
     from=\$EPOCHREALTIME; xl create -q /disk/own.cfg; echo \$from \$EPOCHREALTIME")
+  in_dom0 'loop=$(losetup --noheadings --output NAME --associated /disk/main/disks/a.img)
+    losetup --direct-io=on $loop
+    grep -qx 1 /sys/block/${loop##*/}/loop/dio'
   # shellcheck disable=SC2086
   measure xl own $times
-  in_dom0 "xl destroy own; kill -CONT $(agent)"
+  in_dom0 "xl destroy own"
+  thaw
+}
+thaw() {
+  in_dom0 "kill -CONT $(agent)"
   until_true $PATIENCE "pool vm tag set guest thawed $SECONDS && reachable 1"
 }
+# turn_of_ovm ovm|frozen
 turn_of_ovm() {
-  local from=$EPOCHREALTIME
+  local from to
+  in_dom0 "rm -f /var/log/xen/console/guest-*.log"
+  from=$EPOCHREALTIME
   pool vm start guest > /dev/null
-  measure ovm guest "$from" "$EPOCHREALTIME"
+  to=$EPOCHREALTIME
+  [ "$1" != frozen ] || in_dom0 "kill -STOP $(agent)"
+  measure "$1" guest "$from" "$to"
+  [ "$1" != frozen ] || thaw
   pool vm stop guest --force > /dev/null
 }
 
@@ -45,20 +59,21 @@ disk = [\"/disk/main/disks/a.img,raw,xvda,w\", \"/disk/main/disks/b.img,raw,xvdb
 needs "$others other disks are attached" 'in_dom0 "xl create -q -p \$(guest holder pvh)
   for number in \$(seq $others); do truncate -s 1M /disk/\$number.img; xl block-attach holder /disk/\$number.img,raw,d\${number}p0,w; done
   losetup -a | wc -l"'
-needs "both tools warm up" 'turn_of_xl; turn_of_ovm; rm "$work/times"'
+needs "both tools warm up" 'turn_of_xl; turn_of_ovm ovm; rm "$work/times"'
 for round in $(seq "${ROUNDS:-5}"); do
   needs "round $round: xl" turn_of_xl
-  needs "round $round: ovm" turn_of_ovm
+  needs "round $round: ovm, frozen" 'turn_of_ovm frozen'
+  needs "round $round: ovm" 'turn_of_ovm ovm'
 done
 
 python3 - "$work/times" "$mebibytes" <<'PYTHON'
 import statistics, sys
 rows, size = [line.split() for line in open(sys.argv[1])], int(sys.argv[2])
-def medians(column): return (statistics.median(float(row[column]) for row in rows if row[0] == tool) for tool in ("xl", "ovm"))
-xl, ovm = medians(1)
+def medians(column): return (statistics.median(float(row[column]) for row in rows if row[0] == tool) for tool in ("xl", "ovm", "frozen"))
+xl, ovm, _ = medians(1)
 print(f"\n{'median':8}{'xl':>14}{'ovm':>14}{'ratio':>8}")
 print(f"{'start':8}{xl:12.2f} s{ovm:12.2f} s{ovm / xl:8.2f}   goal: at most 0.7")
 for column, what in ((2, "write"), (3, "read")):
-    xl, ovm = (size / seconds for seconds in medians(column))
-    print(f"{what:8}{xl:8.1f} MiB/s{ovm:8.1f} MiB/s{ovm / xl:8.2f}   goal: at least 0.95")
+    xl, ovm, frozen = (size / seconds for seconds in medians(column))
+    print(f"{what:8}{xl:8.1f} MiB/s{ovm:8.1f} MiB/s{ovm / xl:8.2f}   goal: at least 0.95; with a frozen agent: {frozen / xl:.2f}")
 PYTHON

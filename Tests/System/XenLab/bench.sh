@@ -12,6 +12,7 @@
 # - `xl` is timed inside Domain-0. `ovm` is timed from the start of its client on this machine, as an operator would use it.
 # - The agents are frozen during the turns of `xl`, so that its times have nothing of ovm.
 # - `xl migrate` encrypts with ssh. Domain-0 has none, so socat encrypts with TLS, as ovm does.
+# - Each operation is listed with the programs that server 1 has started. ovm also has its commits, requests and listings of domains.
 # - The idle Domain-0 of server 1 is measured for IDLE (60) seconds: without ovm, with the agent, and with the lease holder too. The pool
 #   has no shared storage, so the holder writes no beats.
 #
@@ -37,20 +38,28 @@ note() {
 # with_xl WHAT SERVER COMMANDS, with_ovm WHAT ARGUMENT...: run and time one operation.
 with_xl() {
   local times
+  forget_programs
   times=$(in_dom0 "-$2" "from=\$EPOCHREALTIME; { $3; } >&2; echo; echo \$from \$EPOCHREALTIME") || { echo "$times"; return 1; }
   # shellcheck disable=SC2046
   note "$1" xl $(tail -1 <<<"$times")
+  echo "$1, xl: $(programs)" >> "$work/costs"
 }
 with_ovm() {
-  local from=$EPOCHREALTIME
+  local from before
+  before=$(counters)
+  forget_programs
+  from=$EPOCHREALTIME
   pool vm "${@:2}" > "$work/output" || { cat "$work/output"; return 1; }
   note "$1" ovm "$from" "$EPOCHREALTIME"
+  echo "$1, ovm: $(counted "$before"), $(programs)" >> "$work/costs"
 }
 agents() { for id in $servers; do in_dom0 "-$id" "kill -$1 $(agent "$id")"; done; }
 thaw() {
   agents CONT
   # The write needs a master, and both servers.
   until_true $PATIENCE "pool vm tag set guest thawed $SECONDS && reachable 1 && reachable 2"
+  # All timers of the agents have run out meanwhile. That work belongs to no operation.
+  sleep 10
 }
 # boots NAME: waits until a new guest counts on server 1.
 boots() { in_dom0 -1 "until_true $PATIENCE counts $1"; }
