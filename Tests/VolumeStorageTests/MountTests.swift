@@ -97,6 +97,19 @@ struct MountTests {
         #expect(SystemFile.names(in: filer.folder.path + "/run/mounts", limit: 9).isEmpty)
     }
 
+    @Test("NFS 4.2 is not used if no test file proves it, neither for a new mount nor through that of an operator")
+    func provesVersion() throws {
+        let filer = try StandInFiler()
+        let script = #"case $4 in *vers=4.2*) rmdir $2; esac; echo "$1 $2 nfs $4 0 0" >>\#(filer.table)"#
+        write("#!/bin/sh\n\(script)\n", to: filer.folder.path + "/sbin/mount.nfs")
+        write("#!/bin/sh\nsed -i /run.mounts/d \(filer.table)\n", to: filer.folder.path + "/bin/umount")
+
+        #expect(try filer.connector.trial(of: export, at: filer.point).version == "4.1")
+
+        write("nas:/vol/vms \(filer.point) nfs4 rw,hard,vers=4.2 0 0\n", to: filer.table)
+        #expect(fault { _ = try filer.connector.trial(of: export, at: filer.point) } == .occupied)
+    }
+
     @Test("a closed port is an answer, and an address without a route is none")
     func probesPort() {
         #expect(!PortProbe(host: "127.0.0.1", port: "1").isSilent())

@@ -49,15 +49,15 @@ struct FilerTrial {
         return offer
     }
 
-    /// False if no file can be written, for example on a full filer.
-    static func readsWrongData(in point: String) -> Bool {
+    /// Also false if no file can be written, for example on a full filer.
+    static func readsOwnData(in point: String) -> Bool {
         let name = newName()
         defer { unlink("\(point)/\(name)") }
         do throws(StorageStop) {
             guard let file = try OpenFolder.open(point)?.make(name) else { return false }
             try file.write(sample)
             try file.sync()
-            return !hasSample(file)
+            return hasSample(file)
         } catch { return false }
     }
 

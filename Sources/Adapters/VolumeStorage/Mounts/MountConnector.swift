@@ -67,6 +67,12 @@ struct MountConnector: StorageConnector {
             throw ConnectionFailure(fault: .notFound, detail: "the filer calls it \(made.device)")
         }
         var offer = try FilerTrial(source: source, pool: pool).examine(point)
+        // The pool will use the mount that exists, and that can have another version.
+        if let folder, settings.mountTable.entry(at: folder)?.options.contains("vers=4.2") == true, version != "4.2",
+            !FilerTrial.readsOwnData(in: folder)
+        {
+            throw ConnectionFailure(fault: .occupied, detail: "\(folder) is mounted with NFS 4.2, which does not return what was written")
+        }
         offer.location = folder ?? ""
         offer.version = version
         return offer
@@ -103,7 +109,7 @@ struct MountConnector: StorageConnector {
         let point = try temporaryPoint(for: client)
         defer { client.discardMount(point) }
         let version = try client.mount(at: point, version: stored)
-        return version == "4.2" && FilerTrial.readsWrongData(in: point) ? "4.1" : version
+        return version == "4.2" && !FilerTrial.readsOwnData(in: point) ? "4.1" : version
     }
 
     private func temporaryPoint(for client: FilerClient) throws(ConnectionFailure) -> String {
