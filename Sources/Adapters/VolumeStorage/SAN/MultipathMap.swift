@@ -39,6 +39,9 @@ struct MultipathMap: Sendable {
         return Set(zip(words, words.dropFirst()).filter { $0.0.contains(":") && $0.1 == "A" }.map { $0.0 })
     }
 
+    /// A new path can get the name of one that a trial has removed. If multipathd hears of that removal late, it removes the new device.
+    static func awaitPathEvents() { SANProgram.udevadm.run(["settle", "--timeout=30"]) }
+
     /// Returns when the device exists, and holds its requests while it has no path.
     func make() throws(ConnectionFailure) {
         if SystemFile.text("\(folder)/\(file)") == configuration, queues { return }
@@ -46,6 +49,7 @@ struct MultipathMap: Sendable {
             _ = try OpenFolder.local("\(settings.sanConfiguration)/multipath")
             try OpenFolder.local(folder).replace(file, with: Array(configuration.utf8), by: ".\(file).new")
         } catch { throw .san(error) }
+        Self.awaitPathEvents()
         SANProgram.multipath.run(["-a", wwid])
         if SANProgram.multipathd.run(["reconfigure"]).status != 0, SANProgram.systemctl.run(["start", "multipathd.service"]).status != 0 {
             throw ConnectionFailure(fault: .other, detail: "multipathd does not answer")

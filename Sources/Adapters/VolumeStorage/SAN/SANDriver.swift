@@ -48,6 +48,7 @@ final class SANDriver: StorageDriver {
         let map = MultipathMap(wwid: wwid, settings: settings)
         var failure: ConnectionFailure?
         let nextSearch = luns.withLock { $0[wwid]?.nextSearch } ?? MonotonicInstant.zero
+        if nextSearch == .zero, paths(to: wwid).isEmpty { MultipathMap.awaitPathEvents() }
         if WorkWatch.now() >= nextSearch || !paths(to: wwid).contains(where: \.isRunning) {
             failure = search(connection)
             luns.withLock { $0[wwid]?.nextSearch = WorkWatch.now() + Self.searchPause }

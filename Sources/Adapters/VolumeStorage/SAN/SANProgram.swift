@@ -17,6 +17,7 @@ struct SANProgram: Sendable {
     static let multipath = SANProgram(path: "/sbin/multipath", debianPackage: "multipath-tools")
     static let multipathd = SANProgram(path: "/sbin/multipathd", debianPackage: "multipath-tools")
     static let systemctl = SANProgram(path: "/bin/systemctl", debianPackage: "systemd")
+    static let udevadm = SANProgram(path: "/bin/udevadm", debianPackage: "udev")
     static let unshare = SANProgram(path: "/usr/bin/unshare", debianPackage: "util-linux")
     static let wipefs = SANProgram(path: "/sbin/wipefs", debianPackage: "util-linux")
     /// The limit for work that waits until the paths are back.
