@@ -33,6 +33,21 @@ import XenAdapter
         }
     }
 
+    @Test("only a queued write on a disk that the guest leaves holds it back")
+    func findsQueuedWrites() throws {
+        try withFolder { (folder) throws in
+            for (device, name, requests) in [("dm-0", "1.51712", "3 0"), ("dm-1", "12.51712", "0 0"), ("dm-2", "12.51728", "0 10")] {
+                try FileManager.default.createDirectory(atPath: "\(folder)/\(device)/dm", withIntermediateDirectories: true)
+                try Data("ovm.disk.\(name)\n".utf8).write(to: URL(fileURLWithPath: "\(folder)/\(device)/dm/name"))
+                try Data("   \(requests)\n".utf8).write(to: URL(fileURLWithPath: "\(folder)/\(device)/inflight"))
+            }
+
+            #expect(QueuedWrites(of: 1, blockDevices: folder).drain(within: .zero))
+            #expect(!QueuedWrites(of: 12, blockDevices: folder).drain(within: .zero))
+            #expect(QueuedWrites(of: 12, except: ["51728"], blockDevices: folder).drain(within: .zero))
+        }
+    }
+
     @Test("the loop devices of a file are found by the kernel's file name")
     func findsLoopDevices() throws {
         try withFolder { (folder) throws in

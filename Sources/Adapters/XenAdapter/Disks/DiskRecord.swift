@@ -24,15 +24,14 @@ struct DiskRecord {
     private func path(_ domain: UInt32) -> String { "\(Self.folder)/\(domain)" }
 
     /// All domains with a record, sorted by number.
-    var domains: [Domain] {
-        store.names(below: Self.folder).compactMap { name -> Domain? in
-            let longest = 37 + OwnershipRecord.longest
-            guard let number = UInt32(name), let bytes = store.bytes(path(number), longest: longest), bytes.count > 37,
-                let text = String(validating: bytes.prefix(36), as: UTF8.self), let uuid = UniqueIdentifier(text),
-                let ownership = OwnershipRecord.read(Array(bytes.dropFirst(37)))
-            else { return nil }
-            return Domain(number: number, uuid: uuid, ownership: ownership)
-        }.sorted { $0.number < $1.number }
+    var domains: [Domain] { store.names(below: Self.folder).compactMap { UInt32($0) }.sorted().compactMap(domain) }
+
+    func domain(_ number: UInt32) -> Domain? {
+        guard let bytes = store.bytes(path(number), longest: 37 + OwnershipRecord.longest), bytes.count > 37,
+            let text = String(validating: bytes.prefix(36), as: UTF8.self), let uuid = UniqueIdentifier(text),
+            let ownership = OwnershipRecord.read(Array(bytes.dropFirst(37)))
+        else { return nil }
+        return Domain(number: number, uuid: uuid, ownership: ownership)
     }
 
     /// Returns the path of each disk, by device name.

@@ -7,8 +7,17 @@ import Synchronization
 
 // The disks of a guest are synced before its machine may run on another server: after a suspend and after the end of the domain.
 extension XenHypervisor {
+    /// Enough for multipath to change to another path.
+    private static let drainTime = Duration.seconds(30)
+
+    private func drain(_ writes: QueuedWrites, _ what: String) throws(XenFailure) {
+        guard !writes.drain(within: Self.drainTime) else { return }
+        throw XenFailure(what, reason: "Writes of the guest still wait for the storage. Check it (`ovm storage ls`), then try again.")
+    }
+
     /// Writes the cached disk data of a domain to the storage.
     func syncDisks(of domain: UInt32, _ what: String) throws(XenFailure) {
+        try drain(QueuedWrites(of: domain), what)
         for disk in DiskRecord(try XenStore(library)).disks(of: domain).sorted(by: { $0.key < $1.key }) { try sync(disk.value, what) }
     }
 
@@ -29,7 +38,9 @@ extension XenHypervisor {
 
     /// Syncs a disk that was detached from a domain.
     func settleDisk(_ device: String, of domain: UInt32, _ what: String) throws(XenFailure) {
-        let record = DiskRecord(try XenStore(library))
+        let store = try XenStore(library)
+        try drain(QueuedWrites(of: domain, except: store.names(below: "/libxl/\(domain)/device/vbd")), what)
+        let record = DiskRecord(store)
         guard let path = record.disks(of: domain)[device] else { return }
         try settle(path, what)
         record.remove(device, of: domain)
@@ -37,6 +48,7 @@ extension XenHypervisor {
 
     /// Syncs the disks of a domain that has gone. The domain is listed as dying until this is done.
     func settleDisks(of domain: UInt32) throws(XenFailure) {
+        while !QueuedWrites(of: domain).drain(within: Self.drainTime) {}
         let record = DiskRecord(try XenStore(library))
         for disk in record.disks(of: domain).sorted(by: { $0.key < $1.key }) {
             try settle(disk.value, "flush the disks of domain \(domain), which has stopped")

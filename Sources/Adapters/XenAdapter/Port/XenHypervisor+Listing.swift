@@ -62,6 +62,8 @@ extension XenHypervisor {
         if let known = memory.withLock({ $0.ownership(of: domain, uuid: uuid) }) { return known }
         // If an agent was killed while it built the domain, the domain has no name, memory or devices.
         guard store.permissions("/local/domain/\(domain)") == nil else { return nil }
+        // A destroyed domain stays while its writes wait for the storage, also across a restart of the agent.
+        if let recorded = DiskRecord(store).domain(domain), recorded.uuid == uuid { return recorded.ownership }
         return OwnershipRecord.readBuilding(uuid, in: store)
     }
 
