@@ -24,6 +24,20 @@ struct DiskGuardTests {
         #expect(scene.uses.count == (isBusy ? 2 : 1))
     }
 
+    @Test("a guest that reboots waits for busy storage too")
+    func waitsAtReboot() async throws {
+        let scene = try LUNScene()
+        let domain = try scene.startMachine()
+        let owner = domain.ownership
+        scene.apply(
+            .observed(owner.machine, server: LUNScene.server, session: SessionNumber(1), epoch: owner.epoch, .running),
+            by: .server(LUNScene.server))
+        scene.facts.withLock { $0.failures = [VolumeError(.interrupted, "")] }
+
+        #expect(await mayStart(domain, in: scene))
+        #expect(scene.uses == [VolumeUse.reboot, .reboot])
+    }
+
     @Test("a stop ends the wait")
     func stops() async throws {
         let scene = try LUNScene()

@@ -69,6 +69,15 @@ struct CephTests {
         await #expect(throws: VolumeError.self) { try await world.first.activate(world.web, for: .reboot) }
     }
 
+    @Test("a new agent sees the repository while no monitor answers")
+    func needsNoMonitor() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let restarted = world.fixture.storage(pool: 4, on: ServerID(1), programs: "/nonexistent")
+
+        #expect(try restarted.engine(for: world.fixture.place).look()?.identity == world.fixture.place.identity)
+    }
+
     @Test("Ceph's programs cannot read the files of root")
     func runsWithoutRoot() async throws {
         let fixture = try await CephFixture()

@@ -104,8 +104,11 @@ struct DiskGuard: Sendable {
         repeat {
             do { try await Task.sleep(for: retryPause) } catch { return false }
             let state = try await self.state()
-            guard ContinuousClock.now < end, let machine = starting(specification, in: state) else { return false }
-            if case .stop? = machine.placement?.order?.action { return false }
+            // The new domain of a guest that reboots waits too.
+            guard ContinuousClock.now < end, let placement = state.machines[specification.ownership.machine]?.placement,
+                placement.epoch == specification.ownership.epoch
+            else { return false }
+            if case .stop? = placement.order?.action { return false }
         } while !volumes.silent(among: places).isEmpty
         return true
     }

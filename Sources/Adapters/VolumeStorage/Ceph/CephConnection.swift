@@ -19,7 +19,6 @@ final class CephConnection: Sendable {
         var nextBin = MonotonicInstant.zero
         var names: Set<String> = []
         var nextNames = MonotonicInstant.zero
-        var slots: String?
         /// The beginning of a read of the mark that has not ended.
         var waitingSince: MonotonicInstant?
     }
@@ -124,6 +123,9 @@ final class CephConnection: Sendable {
         do throws(ConnectionFailure) { return try measure() } catch { throw unconnected }
     }
 
+    /// Does not wait for the monitors. Guests work on without them.
+    func lastSpace() -> CephSpace { memory.withLock { $0.space } ?? .assumed }
+
     func binned() -> Mebibytes { memory.withLock { $0.binned } }
 
     /// Measures the bin, and removes the devices of its images. The kernel does not learn that another server has deleted a volume.
@@ -154,15 +156,19 @@ final class CephConnection: Sendable {
         return names
     }
 
-    /// Attaches the volume of the slots, and returns its path and its mark. Nil if the pool has no such image.
-    func slots() throws(StorageStop) -> (path: String, mark: [UInt8])? {
-        if let path = memory.withLock({ $0.slots }), let mark = try readMark(at: path) { return (path, mark) }
+    /// The path of the slots, if they have this mark. A device that exists needs no monitor, also for a new agent.
+    func slots(marked expected: [UInt8]) throws(StorageStop) -> String? {
+        if let path = try attachments.device(SlotVolume.name).map(attachments.path), try readMark(at: path) == expected { return path }
+        guard let path = try attachSlots() else { return nil }
+        guard let mark = try readMark(at: path) else { throw .system("read \(path)", EIO) }
+        return mark == expected ? path : nil
+    }
+
+    /// Returns the path of the slots. Nil if the pool has no such image.
+    func attachSlots() throws(StorageStop) -> String? {
         let client = try self.client()
         guard let image = try client.images.find(SlotVolume.name) else { return nil }
-        let path = attachments.path(of: try attachments.attach(SlotVolume.name, image, client))
-        memory.withLock { $0.slots = path }
-        guard let mark = try readMark(at: path) else { throw .system("read \(path)", EIO) }
-        return (path, mark)
+        return attachments.path(of: try attachments.attach(SlotVolume.name, image, client))
     }
 
     /// Another process reads. No signal ends a read of a device whose cluster is away, so the agent could not restart.

@@ -23,10 +23,9 @@ struct CephEngine: StorageEngine {
 
     // MARK: The repository
 
-    /// The path of the slots, if their mark names this repository and this pool. That check starts none of Ceph's programs.
+    /// The path of the slots, if their mark names this repository and this pool. A success starts none of Ceph's programs.
     private func ownSlots() throws(StorageStop) -> String? {
-        guard let slots = try connection.slots(), slots.mark == SlotVolume.mark(repository: place.identity, pool: owner) else { return nil }
-        return slots.path
+        try connection.slots(marked: SlotVolume.mark(repository: place.identity, pool: owner))
     }
 
     private var lost: StorageStop {
@@ -43,7 +42,7 @@ struct CephEngine: StorageEngine {
     /// The kernel follows a resize by itself, and `CephConnection.tendBin` removes the devices of deleted volumes.
     func look() throws(StorageStop) -> RepositorySighting? {
         guard try ownSlots() != nil else { return nil }
-        let space = try connection.space()
+        let space = connection.lastSpace()
         let capacity = Int(space.capacity >> 20)
         let step = max(1, capacity / 128)
         return RepositorySighting(
@@ -93,8 +92,8 @@ struct CephEngine: StorageEngine {
 
     private func markSlots(_ identity: UniqueIdentifier) throws(StorageStop) {
         try connection.client().images.create(SlotVolume.name, bytes: SlotVolume.bytes, allowing: EEXIST)
-        guard let slots = try connection.slots() else { throw lost }
-        try SlotVolumeFile.writeMark(at: slots.path, repository: identity, pool: owner)
+        guard let slots = try connection.attachSlots() else { throw lost }
+        try SlotVolumeFile.writeMark(at: slots, repository: identity, pool: owner)
     }
 
     /// A full pool stops the writes of all guests.

@@ -25,6 +25,7 @@ struct CephSpace: Sendable {
 
     /// Ceph reports zeros without a manager. That must not refuse all disks.
     private static let assumedBytes: Int64 = RepositorySighting.assumedSpace.bytes
+    static let assumed = CephSpace(capacity: assumedBytes, free: assumedBytes, totals: nil, time: .zero)
 
     let capacity: Int64
     let free: Int64
@@ -41,7 +42,7 @@ struct CephSpace: Sendable {
 
     static func measure(_ client: CephClient, after former: CephSpace?) throws(ConnectionFailure) -> CephSpace {
         let now = WorkWatch.now()
-        let unknown = former ?? CephSpace(capacity: assumedBytes, free: assumedBytes, totals: nil, time: now)
+        let unknown = former ?? assumed
         guard let present = try askTotals(client) else { return unknown }
         if let former, let before = former.totals, now - former.time < .seconds(900), before.total_space == present.total_space,
             abs(before.total_used - present.total_used) * 1_024 < Double(former.free) / 64
