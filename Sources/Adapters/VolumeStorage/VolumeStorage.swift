@@ -110,9 +110,10 @@ package final class VolumeStorage: VolumePort {
 
     package func silent(among places: [RepositoryPlace]) -> [UniqueIdentifier] {
         let now = WorkWatch.now()
-        return memory.withLock { memory in
-            places.filter { memory.looks.contains($0) && now - (memory.sightings[$0]?.time ?? now) >= settings.silenceTime }.map(\.identity)
-        }
+        return places.filter { place in
+            guard let seen = memory.withLock({ $0.looks.contains(place) ? $0.sightings[place]?.time : nil }) else { return false }
+            return now - seen >= settings.silenceTime + engine(for: place).failoverTime
+        }.map(\.identity)
     }
 
     /// The time for which a slow repository keeps its last state. A busy server must not lose sight of it, because its machines could then get

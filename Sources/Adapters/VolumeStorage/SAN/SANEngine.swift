@@ -121,6 +121,9 @@ struct SANEngine: StorageEngine {
         try SlotVolumeFile.writeMark(at: activated(SlotVolume.name), repository: place.identity, pool: pool)
     }
 
+    /// open-iscsi needs 10 s to notice a silent portal, and multipath then waits 5 s for it.
+    var failoverTime: Duration { .seconds(20) }
+
     func probe() throws(StorageStop) { try SlotVolumeFile.probe(at: activated(SlotVolume.name), server: settings.server) }
 
     func canClone() throws(StorageStop) -> Bool { false }
