@@ -96,7 +96,7 @@ struct DiskRestoreCommand: AsyncParsableCommand {
     var group: String?
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
             guard let found = try await client.bin(of: repository).volumes.first(where: { $0.entry == disk || $0.name == disk }) else {
                 Console.complain(TextTable.printable("No bin has a disk \"\(disk)\". `ovm disk ls --deleted` lists the deleted disks."))
                 throw ExitCode(1)

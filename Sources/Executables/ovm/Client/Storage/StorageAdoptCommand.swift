@@ -56,7 +56,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     @OptionGroup var confirm: ConfirmOption
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
+        try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
             var request = AdoptRepositoryRequest(
                 dryRun: dryRun ? true : nil, group: group, file: file, networks: networks.mappings.isEmpty ? nil : networks.mappings)
             request.confirm = confirm.codes

@@ -87,7 +87,7 @@ struct StorageCommand: AsyncParsableCommand {
             } else {
                 request.thinPool = path
             }
-            try await ClientSession.run(options, reason: reason.reason, limits: .tryingStorage) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
                 var added = try await client.addRepository(request)
                 let caveats = added.caveats
                 Console.warn(caveats?.map { $0.cause.followed(by: $0.remedy) })
@@ -166,7 +166,7 @@ struct StorageCommand: AsyncParsableCommand {
         @Argument(help: "The repositories' names (default: all).", completion: .repositoryNames) var names: [String] = []
 
         func run() async throws {
-            try await ClientSession.run(options) { client, console in
+            try await ClientSession.run(options, limits: .awaitingStorage) { client, console in
                 let checked = names.isEmpty ? try await client.repositories().names : names
                 let found = try await client.checkStorage(checked, keepsAll: all)
                 try console.show(found) { RepositoryText.text(of: found) }
@@ -226,7 +226,7 @@ struct StorageCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason, limits: .tryingStorage) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
                 var request = ChangeRepositoryRequest(overcommitPercent: overcommit)
                 var sentences: [String] = []
                 if address != nil || !access.isEmpty {

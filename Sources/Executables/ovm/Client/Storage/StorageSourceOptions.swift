@@ -37,8 +37,8 @@ struct StorageSourceOptions: ParsableArguments {
 }
 
 extension ClientLimits {
-    /// All servers try the storage before one of them answers.
-    static var tryingStorage: ClientLimits {
+    /// A server answers only after all servers have tried the storage, or after it has listed a whole repository.
+    static var awaitingStorage: ClientLimits {
         var limits = ClientLimits()
         limits.attempt += API.storageSearchTime
         return limits
@@ -70,7 +70,7 @@ struct StorageScanCommand: AsyncParsableCommand {
 
     func run() async throws {
         let request = StorageSearchRequest(source: try address.map { try access.request(for: $0) })
-        try await ClientSession.run(options, limits: .tryingStorage) { client, console in
+        try await ClientSession.run(options, limits: .awaitingStorage) { client, console in
             let found = try await client.call(API.scanStorage, body: request)
             try console.show(found) { StorageScanText.table(of: found) }
             Console.warn(StorageScanText.warnings(of: found, namesInitiators: address?.hasPrefix("iscsi:") == true))
