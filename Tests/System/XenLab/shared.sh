@@ -195,6 +195,32 @@ part_restart() {
     is_unharmed $(cat "$work/boot")'
 }
 
+# A write that waits in Domain-0 would land on the blocks of the disk's next user.
+part_queued() {
+  victim=$(place one)
+  needs "a queued write prevents a migration" '
+    pool vm set one --protect off
+    writes
+    nft "add rule ip lab input ip saddr 10.77.0.$victim ip daddr { $filer, $second_portal } drop"
+    queues_write $victim 1023
+    refuses "ovm storage ls" vm migrate one --to xen$(other $victim)
+    rests one
+    [ $(place one) = $victim ]'
+  needs "  and a stop, also for a new agent" '
+    pool vm stop one --force --no-wait
+    until_true $PATIENCE "in_dom0 -$victim \"! xl domid one\""
+    in_dom0 -$victim "systemctl restart ovm-agent"
+    until_true $PATIENCE "reachable $victim"
+    fails until_true 60 "is one PoweredOff"'
+  needs "  the storage is back" '
+    unblock
+    becomes one PoweredOff
+    until_true $PATIENCE "is_seen vms"
+    pool vm set one --protect auto
+    pool vm start one
+    settles'
+}
+
 part_power() {
   needs "power cut: starts elsewhere" '
     settles

@@ -1,7 +1,7 @@
 # A Ceph of one monitor, one manager and one OSD. The OSD has a file, so that its data survives a kill.
 address=ceph://$filer/vms
 options=(--user ovm --key-file "$work/secret")
-own_parts=late
+own_parts="queued monitor late"
 export CEPH_CONF=$store/ceph.conf
 
 storage_create() {
@@ -58,10 +58,17 @@ storage_refusals() {
   is_refused "$address" --user ovm --key-file "$work/wrong"
 }
 
-# writes_late SERVER: begins to erase the first blocks through the device of the guest. The guest itself would hang in a read before it writes.
-writes_late() {
-  in_dom0 "-$1" 'setsid -f dd if=/dev/zero of=/dev/mapper/ovm.disk.$(domid one).51712 bs=4k count=1 oflag=direct conv=nocreat &>/dev/null'
+part_monitor() {
+  needs "a new agent needs no monitor" '
+    before=$(boot_of_guest)
+    kill_daemon monitor
+    in_dom0 -$(place one) "systemctl restart ovm-agent"
+    fails until_true $((90 * SLOWDOWN)) "! is one Running"
+    is_seen vms
+    daemon monitor ceph-mon -f -i a
+    is_unharmed $before'
 }
+
 part_late() {
   victim=$(place one)
   # The image has no lock, so Ceph itself blocklists nobody.
@@ -72,7 +79,7 @@ part_late() {
     in_dom0 -$victim "types one wait \"GUEST waits\""
     pool snapshot create one late$round
     ./boot.sh isolate $victim
-    writes_late $victim
+    queues_write $victim 0
     leaves $victim
     settles
     in_dom0 -$victim "grep -v \" 0$\" /sys/block/$device/inflight"'

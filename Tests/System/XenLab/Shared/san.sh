@@ -2,7 +2,7 @@
 lun=san:360000000000000000e0000000001000
 address=${lun}1
 options=(--iscsi "$filer,$second_portal" --chap-user ovm --password-file "$work/secret")
-own_parts="path lock"
+own_parts="path queued lock"
 
 storage_create() {
   truncate -s 1G "$store/lun1"
@@ -44,17 +44,20 @@ storage_refusals() {
 }
 
 has_paths() { [ "$(pool storage show vms -o json | value '[each.get("paths") for each in d["connections"]]')" = "[$1, $1]" ]; }
+count_losses() { pool event ls --limit 1000 -o json | grep -o alert-repository-lost | wc -l || true; }
 part_path() {
-  # Only one of the paths may be in use, so each is lost in its turn.
+  # Only one of the paths may be in use, so each is lost in its turn. An alert that has come back stays for five minutes.
   for portal in $filer $second_portal; do
     needs "the path to $portal is lost" '
       until_true $PATIENCE "has_paths 2"
-      before=$(boot_of_guest)
+      before=$(boot_of_guest) losses=$(count_losses)
       block $portal
       until_true $PATIENCE "has_paths 1 && alerts | grep path"
       writes
       unblock
-      until_true $PATIENCE "has_paths 2 && ! alerts | grep path"
+      until_true $PATIENCE "has_paths 2"
+      [ $portal != $filer ] || until_true $PATIENCE "! alerts | grep path"
+      [ $(count_losses) = $losses ]
       is_unharmed "$before"'
   done
 }

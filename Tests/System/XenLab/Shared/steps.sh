@@ -150,6 +150,10 @@ writes() {
   grep -q count= "$work/last"
   sed -E 's/.*count=([0-9]+) run=([^ ]+).*/\1 \2/' "$work/last" >>"$work/acknowledged"
 }
+# queues_write SERVER BLOCK: begins to erase this block of 4 KiB through the device of the guest, which would itself hang in a read first.
+queues_write() {
+  in_dom0 "-$1" "setsid -f dd if=/dev/zero of=/dev/mapper/ovm.disk.\$(domid one).51712 bs=4k seek=$2 count=1 oflag=direct conv=nocreat &>/dev/null"
+}
 boot_of_guest() { writes | grep -o 'run=[^ ]*'; }
 # is_chain FILE: each block of this disk is in its place and follows the former one, and no acknowledged block is lost.
 is_chain() { python3 -S Shared/chain.py "$1" "$work/acknowledged"; }
