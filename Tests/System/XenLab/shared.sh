@@ -206,6 +206,10 @@ part_queued() {
     refuses "ovm storage ls" vm migrate one --to xen$(other $victim)
     rests one
     [ $(place one) = $victim ]'
+  needs "  and a forced detachment" '
+    disk=$(disk_of one)
+    refuses "ovm storage ls" vm disk detach one $disk --force
+    [ $(disk_of one) = $disk ]'
   needs "  and a stop, also for a new agent" '
     pool vm stop one --force --no-wait
     until_true $PATIENCE "in_dom0 -$victim \"! xl domid one\""
