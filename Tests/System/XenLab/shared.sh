@@ -96,6 +96,7 @@ make_machine() {
       pool disk create one$round --size 4M --repository vms
       pool vm disk attach one one$round
     fi
+    is_protected || pool vm set one --protect auto
     case $(of one status) in PoweredOff | Error) pool vm start one ;; esac
     settles'
 }
@@ -195,18 +196,21 @@ part_restart() {
     is_unharmed $(cat "$work/boot")'
 }
 
-# A write that waits in Domain-0 would land on the blocks of the disk's next user.
+# A write that waits in Domain-0 would land on the blocks of the disk's next user. The guest rests during the migration, because
+# Linux does not suspend while a process waits for a disk.
 part_queued() {
   victim=$(place one)
   needs "a queued write prevents a migration" '
     pool vm set one --protect off
     writes
+    in_dom0 -$victim "types one wait \"GUEST waits\""
     nft "add rule ip lab input ip saddr 10.77.0.$victim ip daddr { $filer, $second_portal } drop"
     queues_write $victim 1023
     refuses "ovm storage ls" vm migrate one --to xen$(other $victim)
     rests one
     [ $(place one) = $victim ]'
   needs "  and a forced detachment" '
+    in_dom0 -$victim "types one go \"GUEST continues\""
     disk=$(disk_of one)
     refuses "ovm storage ls" vm disk detach one $disk --force
     [ $(disk_of one) = $disk ]'
