@@ -103,6 +103,7 @@ struct MountTests {
         let script = #"case $4 in *vers=4.2*) rmdir $2; esac; echo "$1 $2 nfs $4 0 0" >>\#(filer.table)"#
         write("#!/bin/sh\n\(script)\n", to: filer.folder.path + "/sbin/mount.nfs")
         write("#!/bin/sh\nsed -i /run.mounts/d \(filer.table)\n", to: filer.folder.path + "/bin/umount")
+        for name in ["sbin/mount.nfs", "bin/umount"] { chmod("\(filer.folder.path)/\(name)", 0o700) }
 
         #expect(try filer.connector.trial(of: export, at: filer.point).version == "4.1")
 
