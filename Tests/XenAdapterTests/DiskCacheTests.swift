@@ -45,6 +45,23 @@ import XenAdapter
             #expect(QueuedWrites(of: 1, blockDevices: folder).drain(within: .zero))
             #expect(!QueuedWrites(of: 12, blockDevices: folder).drain(within: .zero))
             #expect(QueuedWrites(of: 12, except: ["51728"], blockDevices: folder).drain(within: .zero))
+            #expect(QueuedWrites(of: 7, foreign: ["dm-1", "gone"], blockDevices: folder).drain(within: .zero))
+            #expect(!QueuedWrites(of: 7, foreign: ["dm-2"], blockDevices: folder).drain(within: .zero))
+        }
+    }
+
+    @Test("a multipath device without a path may hold writes that the kernel does not count", arguments: ["A", "F"])
+    func asksMultipath(state: String) throws {
+        try withFolder { (folder) throws in
+            try FileManager.default.createDirectory(atPath: "\(folder)/253:0/dm", withIntermediateDirectories: true)
+            // `echo` stands in for dmsetup and prints the name.
+            let status = "0 2048 multipath 2 0 0 0 1 1 A 0 2 0 8:0 F 1 8:16 \(state) 1"
+            for (file, text) in [("dm/uuid", "mpath-36"), ("dm/name", status), ("inflight", "0 0")] {
+                try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/253:0/\(file)"))
+            }
+            let writes = QueuedWrites(of: 7, foreign: ["253:0"], blockDevices: folder, dmsetup: "/bin/echo")
+
+            #expect(writes.drain(within: .zero) == (state == "A"))
         }
     }
 

@@ -31,9 +31,15 @@ package enum DiskCache {
         }.sorted()
     }
 
-    static func isBlockDevice(_ path: String) -> Bool {
+    static func isBlockDevice(_ path: String) -> Bool { deviceNumber(path) != nil }
+
+    /// The number of a block device, such as `8:16`, by makedev(3). Nil for any other file.
+    static func deviceNumber(_ path: String) -> String? {
         var status = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFBLK
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFBLK else { return nil }
+        let major = (status.st_rdev >> 8) & 0xFFF
+        let minor = (status.st_rdev & 0xFF) | ((status.st_rdev >> 12) & 0xF_FF00)
+        return "\(major):\(minor)"
     }
 
     private static func syncOne(_ path: String) throws(DiskFailure) {

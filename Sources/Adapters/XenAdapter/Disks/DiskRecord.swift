@@ -14,6 +14,7 @@ struct DiskRecord {
     }
 
     private static let folder = "/tool/ovm/disks"
+    private static let deviceFolder = "/tool/ovm/foreign-devices"
     /// The longest path that Linux accepts, in bytes.
     private static let longestPath = 4_096
 
@@ -60,6 +61,32 @@ struct DiskRecord {
         try store.write(file, to: "\(path(domain))/\(disk.device)")
     }
 
+    /// Adds the block devices that other scripts have given to the domain. xenstore forgets them together with the disk.
+    func addForeignDevices(of domain: UInt32) throws(XenFailure) {
+        for (disk, device) in DiskBackends(store).foreignDevices(of: domain) {
+            try store.write(device, to: "\(Self.deviceFolder)/\(domain)/\(disk)")
+        }
+    }
+
+    /// - Parameter kept: the numbers of the disks that the guest keeps, such as `51712`.
+    func queuedWrites(of domain: UInt32, except kept: [String] = []) -> QueuedWrites {
+        let devices = deviceNodes(of: domain, except: kept).compactMap { store.bytes($0, longest: 32) }
+        return QueuedWrites(of: domain, except: kept, foreign: devices.map { String(decoding: $0, as: UTF8.self) })
+    }
+
+    func removeForeignDevices(of domain: UInt32, except kept: [String]) {
+        for node in deviceNodes(of: domain, except: kept) { store.remove(node) }
+    }
+
+    private func deviceNodes(of domain: UInt32, except kept: [String]) -> [String] {
+        let folder = "\(Self.deviceFolder)/\(domain)"
+        return store.names(below: folder).filter { !kept.contains($0) }.map { "\(folder)/\($0)" }
+    }
+
     func remove(_ device: String, of domain: UInt32) { store.remove("\(path(domain))/\(device)") }
-    func remove(_ domain: UInt32) { store.remove(path(domain)) }
+
+    func remove(_ domain: UInt32) {
+        store.remove("\(Self.deviceFolder)/\(domain)")
+        store.remove(path(domain))
+    }
 }

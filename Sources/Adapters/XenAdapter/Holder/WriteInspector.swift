@@ -47,6 +47,8 @@ final class WriteInspector: Sendable {
         let used = disks.used(by: domains)
         var busy = Set(used.cached.filter { !isFlushed($0, round: round) })
         busy.formUnion(disks.changingLUNs())
+        // Another script can give a guest the multipath device itself. The kernel does not count the requests that wait there.
+        busy.formUnion(used.devices.subtracting(used.cached).filter(disks.isMultipath))
         // blkback may not have taken the guest's last requests yet.
         for _ in 0..<3 {
             usleep(15_000)
@@ -122,7 +124,7 @@ struct GuestDisks {
             if words.isEmpty {
                 // A new LUN has no volume yet.
                 let devices = names(in: "\(root)/sys/class/block").filter {
-                    line("\(folder($0))/dm/name").hasPrefix("ovm_") || line("\(folder($0))/dm/uuid").hasPrefix("mpath-")
+                    line("\(folder($0))/dm/name").hasPrefix("ovm_") || isMultipath($0)
                 }
                 found.formUnion(devices.flatMap { leaves(of: $0) })
             } else if !words.contains("--readonly"), let path = words.drop(while: { $0 != "--devices" }).dropFirst().first {
@@ -138,6 +140,8 @@ struct GuestDisks {
         let words = (SystemFile.text("\(root)/proc/\(process)/cmdline") ?? "").split(separator: "\0")
         return words.drop { $0 != "-xen-domid" }.dropFirst().first.flatMap { UInt32($0) }.map(domains.contains) ?? false
     }
+
+    func isMultipath(_ device: String) -> Bool { line("\(folder(device))/dm/uuid").hasPrefix("mpath-") }
 
     func hasWritesInFlight(_ device: String) -> Bool {
         line("\(folder(device))/inflight").split(separator: " ").last.map { $0 != "0" } ?? false

@@ -72,7 +72,7 @@ extension XenHypervisor {
         try HotplugScript.serve(&served, what)
         let disk = LibxlDisk(served[0], library: library)
         let code = library.libxl.libxl_device_disk_add(context.handle, domain, disk.pointer, nil)
-        guard code != 0 else { return }
+        guard code != 0 else { return try DiskRecord(try XenStore(library)).addForeignDevices(of: domain) }
         let failure = context.failure(code, what)
         // This number belongs to another device, for example under another spelling of its name.
         guard code != ERROR_DEVICE_EXISTS.rawValue else { throw failure }
@@ -86,6 +86,7 @@ extension XenHypervisor {
     ) throws(XenFailure) {
         let disks = try DiskList(of: domain, what, context, library)
         if let position = disks.position(of: operation.device), let list = disks.list {
+            try DiskRecord(try XenStore(library)).addForeignDevices(of: domain)
             // Both calls ask the guest and give up after 10 s. `remove` then takes the disk anyway. Never use `destroy`, which does not
             // ask. A Linux guest that still reads the partitions of a new disk would then hang for ever.
             let code =

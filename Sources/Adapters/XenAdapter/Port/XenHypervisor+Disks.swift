@@ -17,12 +17,21 @@ extension XenHypervisor {
 
     /// Writes the cached disk data of a domain to the storage.
     func syncDisks(of domain: UInt32, _ what: String) throws(XenFailure) {
-        try drain(QueuedWrites(of: domain), what)
-        for disk in DiskRecord(try XenStore(library)).disks(of: domain).sorted(by: { $0.key < $1.key }) { try sync(disk.value, what) }
+        let record = DiskRecord(try XenStore(library))
+        try record.addForeignDevices(of: domain)
+        try drain(record.queuedWrites(of: domain), what)
+        for disk in record.disks(of: domain).sorted(by: { $0.key < $1.key }) { try sync(disk.value, what) }
     }
 
     private func sync(_ path: String, _ what: String) throws(XenFailure) {
         do throws(DiskFailure) { try DiskCache.sync(path) } catch { throw XenFailure(what, reason: error.reason) }
+        try drainDirectWrites(to: path, what)
+    }
+
+    /// With `direct-io-safe`, QEMU writes past the cache of a block device. Domain-0 has no device of `HotplugScript`.
+    private func drainDirectWrites(to path: String, _ what: String) throws(XenFailure) {
+        guard let device = DiskCache.deviceNumber(path) else { return }
+        try drain(QueuedWrites(of: 0, foreign: [device]), what)
     }
 
     /// Syncs a disk that no local guest uses any more. If the kernel could not write the data, the data is lost, and this function
@@ -34,13 +43,16 @@ extension XenHypervisor {
                 "\(error.reason) These writes are lost. Repair the storage, then check the guest's file system on this virtual disk."
             )
         }
+        try drainDirectWrites(to: path, what)
     }
 
     /// Syncs a disk that was detached from a domain.
     func settleDisk(_ device: String, of domain: UInt32, _ what: String) throws(XenFailure) {
         let store = try XenStore(library)
-        try drain(QueuedWrites(of: domain, except: store.names(below: "/libxl/\(domain)/device/vbd")), what)
         let record = DiskRecord(store)
+        let kept = store.names(below: "/libxl/\(domain)/device/vbd")
+        try drain(record.queuedWrites(of: domain, except: kept), what)
+        record.removeForeignDevices(of: domain, except: kept)
         guard let path = record.disks(of: domain)[device] else { return }
         try settle(path, what)
         record.remove(device, of: domain)
@@ -48,8 +60,8 @@ extension XenHypervisor {
 
     /// Syncs the disks of a domain that has gone. The domain is listed as dying until this is done.
     func settleDisks(of domain: UInt32) throws(XenFailure) {
-        while !QueuedWrites(of: domain).drain(within: Self.drainTime) {}
         let record = DiskRecord(try XenStore(library))
+        while !record.queuedWrites(of: domain).drain(within: Self.drainTime) {}
         for disk in record.disks(of: domain).sorted(by: { $0.key < $1.key }) {
             try settle(disk.value, "flush the disks of domain \(domain), which has stopped")
         }

@@ -144,6 +144,8 @@ extension XenHypervisor {
         try store.write(OwnershipRecord.text(of: specification.ownership), to: building)
         defer { store.remove(building) }
         var domain = ovm_no_domain()
+        var isBuilt = false
+        defer { if !isBuilt { releaseDisksOfGoneDomains(store, context) } }
         // The domain stays paused. If this fails, libxl destroys the unfinished domain.
         if let stream {
             try restore(from: stream, configuration, &domain, what, context)
@@ -152,13 +154,25 @@ extension XenHypervisor {
         } else {
             try context.require(library.libxl.libxl_domain_create_new(context.handle, configuration.pointer, &domain, nil, nil), what)
         }
+        isBuilt = !isGone(domain, context)
         // Write the record before the mark that lets the domain run. The guest writes to its disks from then on.
         let record = DiskRecord(store)
         try record.begin(DiskRecord.Domain(number: domain, uuid: specification.uuid, ownership: specification.ownership))
         for disk in plan.disks { try record.add(disk, to: domain) }
+        try record.addForeignDevices(of: domain)
         try store.write("1", to: "/local/domain/\(domain)/\(OwnershipRecord.builtNode)")
         // Until a migration is decided, the saved states of the machine may belong to the placement on the other server.
         if stream == nil { _ = cleaners.submit { self.removeOutdatedSavedStates(specification) } }
+    }
+
+    /// libxl goes on attaching the disks of a domain that was destroyed during its build. Nobody else would close them.
+    private func releaseDisksOfGoneDomains(_ store: XenStore, _ context: XenContext) {
+        let backends = DiskBackends(store)
+        for domain in backends.servedDomains where isGone(domain, context) { backends.remove(of: domain) }
+    }
+
+    private func isGone(_ domain: UInt32, _ context: XenContext) -> Bool {
+        library.libxl.libxl_domain_info(context.handle, nil, domain) == ERROR_DOMAIN_NOTFOUND.rawValue
     }
 
     /// Checks that the device model can run restricted. libxl would fail too, but with an unclear message.
