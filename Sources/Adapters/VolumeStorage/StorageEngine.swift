@@ -7,8 +7,8 @@ import PoolModel
 ///
 /// A volume is made in three steps: `begin`, `makeDraft` and `publish`. Only the last one gives it its name.
 protocol StorageEngine: Sendable {
-    /// The time for which sound storage can hold all requests, while it changes to another path.
-    var failoverTime: Duration { get }
+    /// The extra time that a look at sound storage can take, before the storage counts as silent.
+    var graceTime: Duration { get }
 
     /// Returns nil if this server does not see the repository now, or if another pool owns it.
     func look() throws(StorageStop) -> RepositorySighting?
@@ -135,7 +135,7 @@ protocol StorageEngine: Sendable {
 
 // Most storage has its volumes always at their paths, and clones in one step.
 extension StorageEngine {
-    var failoverTime: Duration { .zero }
+    var graceTime: Duration { .zero }
 
     func activate(_ file: String, for use: VolumeUse) throws(StorageStop) {}
     func deactivate(_ file: String) throws(StorageStop) {}

@@ -112,7 +112,7 @@ package final class VolumeStorage: VolumePort {
         let now = WorkWatch.now()
         return places.filter { place in
             guard let seen = memory.withLock({ $0.looks.contains(place) ? $0.sightings[place]?.time : nil }) else { return false }
-            return now - seen >= settings.silenceTime + engine(for: place).failoverTime
+            return now - seen >= settings.silenceTime + engine(for: place).graceTime
         }.map(\.identity)
     }
 

@@ -122,7 +122,7 @@ struct SANEngine: StorageEngine {
     }
 
     /// open-iscsi needs 10 s to notice a silent portal, and multipath then waits 5 s for it.
-    var failoverTime: Duration { .seconds(20) }
+    var graceTime: Duration { .seconds(20) }
 
     func probe() throws(StorageStop) { try SlotVolumeFile.probe(at: activated(SlotVolume.name), server: settings.server) }
 
