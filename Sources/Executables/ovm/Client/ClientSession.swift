@@ -88,9 +88,10 @@ enum ClientSession {
     /// Runs `body` for a command that only reads. Without a Server Pool Master, the command shows the state of one server. A line on
     /// standard error then has the age of this state.
     static func read(
-        _ options: ReadingOptions, reason: String? = nil, _ body: (PoolClient, Console) async throws -> Void
+        _ options: ReadingOptions, reason: String? = nil, limits: ClientLimits = ClientLimits(),
+        _ body: (PoolClient, Console) async throws -> Void
     ) async throws {
-        try await run(options.client, reason: reason) { client, console in
+        try await run(options.client, reason: reason, limits: limits) { client, console in
             let (states, report) = AsyncStream<OlderState>.makeStream(bufferingPolicy: .bufferingOldest(1))
             var reader = client
             if !options.fresh { reader.onOlderState = { report.yield($0) } }
@@ -108,10 +109,11 @@ enum ClientSession {
 
     /// Runs `body` once. With `--watch`, repeats it until Ctrl-C, which ends the program with status 0.
     static func look(
-        _ options: ReadingOptions, _ watch: WatchOption, _ body: @escaping @Sendable (PoolClient, Console) async throws -> Void
+        _ options: ReadingOptions, _ watch: WatchOption, limits: ClientLimits = ClientLimits(),
+        _ body: @escaping @Sendable (PoolClient, Console) async throws -> Void
     ) async throws {
-        guard let rhythm = watch.watch else { return try await read(options, body) }
-        try await run(options.client, isStream: !Console.isTerminal) { client, console in
+        guard let rhythm = watch.watch else { return try await read(options, limits: limits, body) }
+        try await run(options.client, isStream: !Console.isTerminal, limits: limits) { client, console in
             try await LiveConsole(console, acceptsOlderStates: !options.fresh).follow(client, every: rhythm.period, body)
         }
     }

@@ -143,7 +143,7 @@ struct DiskCommand: AsyncParsableCommand {
             let unused = unused
             let all = all
             let deleted = deleted
-            try await ClientSession.look(options, watch) { client, console in
+            try await ClientSession.look(options, watch, limits: deleted ? .awaitingStorage : ClientLimits()) { client, console in
                 guard !deleted else {
                     let bin = try await client.bin(of: repository)
                     return try console.show(bin) { RepositoryText.table(of: bin) }
