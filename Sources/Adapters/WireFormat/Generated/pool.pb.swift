@@ -63,6 +63,8 @@ nonisolated struct WireBridge: Sendable {
 
   var cards: [String] = []
 
+  var isNetwork: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4450,6 +4452,8 @@ nonisolated struct WireExportedGuest: Sendable {
 
   var domainType: String = String()
 
+  var unplugged: [Bool] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -6729,6 +6733,14 @@ nonisolated struct WireBackupCommand: Sendable {
     set {kind = .acceptLoss(newValue)}
   }
 
+  var wrote: WireWriteReport {
+    get {
+      if case .wrote(let v)? = kind {return v}
+      return WireWriteReport()
+    }
+    set {kind = .wrote(newValue)}
+  }
+
   var isNew: Bool = false
 
   var target: String = String()
@@ -6758,6 +6770,7 @@ nonisolated struct WireBackupCommand: Sendable {
     case report(WireTargetReport)
     /// Whether the check reads all data.
     case acceptLoss(Bool)
+    case wrote(WireWriteReport)
 
   }
 
@@ -6874,9 +6887,189 @@ nonisolated struct WireBackupFindings: Sendable {
 
   var holes: [WireDiskHole] = []
 
+  var origins: [WireWriteOrigin] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+}
+
+nonisolated struct WireDiskTurn: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machine: UInt64 = 0
+
+  var epoch: UInt64 = 0
+
+  var server: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireWritePosition: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Without a kind, the writes are lost.
+  var kind: WireWritePosition.OneOf_Kind? = nil
+
+  var seal: UInt64 {
+    get {
+      if case .seal(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .seal(newValue)}
+  }
+
+  var recorder: UInt64 {
+    get {
+      if case .recorder(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .recorder(newValue)}
+  }
+
+  var foreign: Bool {
+    get {
+      if case .foreign(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .foreign(newValue)}
+  }
+
+  var era: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// Without a kind, the writes are lost.
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case seal(UInt64)
+    case recorder(UInt64)
+    case foreign(Bool)
+
+  }
+
+  init() {}
+}
+
+/// Each run of pieces has its distance from the former run, and its length.
+nonisolated struct WireWriteSpan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var gaps: [UInt32] = []
+
+  var lengths: [UInt32] = []
+
+  var end: WireWritePosition {
+    get {_end ?? WireWritePosition()}
+    set {_end = newValue}
+  }
+  /// Returns true if `end` has been explicitly set.
+  var hasEnd: Bool {self._end != nil}
+  /// Clears the value of `end`. Subsequent reads from it will return its default value.
+  mutating func clearEnd() {self._end = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _end: WireWritePosition? = nil
+}
+
+nonisolated struct WireWriteOrigin: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var volume: UInt64 = 0
+
+  var device: String = String()
+
+  var position: WireWritePosition {
+    get {_position ?? WireWritePosition()}
+    set {_position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  var hasPosition: Bool {self._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  mutating func clearPosition() {self._position = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _position: WireWritePosition? = nil
+}
+
+nonisolated struct WireWriteRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var target: String = String()
+
+  var backup: String = String()
+
+  var device: String = String()
+
+  var span: WireWriteSpan {
+    get {_span ?? WireWriteSpan()}
+    set {_span = newValue}
+  }
+  /// Returns true if `span` has been explicitly set.
+  var hasSpan: Bool {self._span != nil}
+  /// Clears the value of `span`. Subsequent reads from it will return its default value.
+  mutating func clearSpan() {self._span = nil}
+
+  var turns: [WireDiskTurn] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _span: WireWriteSpan? = nil
+}
+
+nonisolated struct WireWriteReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var volume: UInt64 = 0
+
+  var backup: String = String()
+
+  var turn: WireDiskTurn {
+    get {_turn ?? WireDiskTurn()}
+    set {_turn = newValue}
+  }
+  /// Returns true if `turn` has been explicitly set.
+  var hasTurn: Bool {self._turn != nil}
+  /// Clears the value of `turn`. Subsequent reads from it will return its default value.
+  mutating func clearTurn() {self._turn = nil}
+
+  var span: WireWriteSpan {
+    get {_span ?? WireWriteSpan()}
+    set {_span = newValue}
+  }
+  /// Returns true if `span` has been explicitly set.
+  var hasSpan: Bool {self._span != nil}
+  /// Clears the value of `span`. Subsequent reads from it will return its default value.
+  mutating func clearSpan() {self._span = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _turn: WireDiskTurn? = nil
+  fileprivate var _span: WireWriteSpan? = nil
 }
 
 nonisolated struct WireBackupTargetState: @unchecked Sendable {
@@ -7085,45 +7278,59 @@ nonisolated struct WireBackupJobState: Sendable {
   fileprivate var _silentSince: Int64? = nil
 }
 
-nonisolated struct WireBackupResultState: Sendable {
+nonisolated struct WireBackupResultState: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var machine: UInt64 = 0
+  var machine: UInt64 {
+    get {_storage._machine}
+    set {_uniqueStorage()._machine = newValue}
+  }
 
-  var target: String = String()
+  var target: String {
+    get {_storage._target}
+    set {_uniqueStorage()._target = newValue}
+  }
 
-  var since: Int64 = 0
+  var since: Int64 {
+    get {_storage._since}
+    set {_uniqueStorage()._since = newValue}
+  }
 
   var good: WireBackupFindings {
-    get {_good ?? WireBackupFindings()}
-    set {_good = newValue}
+    get {_storage._good ?? WireBackupFindings()}
+    set {_uniqueStorage()._good = newValue}
   }
   /// Returns true if `good` has been explicitly set.
-  var hasGood: Bool {self._good != nil}
+  var hasGood: Bool {_storage._good != nil}
   /// Clears the value of `good`. Subsequent reads from it will return its default value.
-  mutating func clearGood() {self._good = nil}
+  mutating func clearGood() {_uniqueStorage()._good = nil}
 
   var failure: WireMessage {
-    get {_failure ?? WireMessage()}
-    set {_failure = newValue}
+    get {_storage._failure ?? WireMessage()}
+    set {_uniqueStorage()._failure = newValue}
   }
   /// Returns true if `failure` has been explicitly set.
-  var hasFailure: Bool {self._failure != nil}
+  var hasFailure: Bool {_storage._failure != nil}
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
-  mutating func clearFailure() {self._failure = nil}
+  mutating func clearFailure() {_uniqueStorage()._failure = nil}
 
-  var failedAt: Int64 = 0
+  var failedAt: Int64 {
+    get {_storage._failedAt}
+    set {_uniqueStorage()._failedAt = newValue}
+  }
 
-  var due: [WireBackupRun] = []
+  var due: [WireBackupRun] {
+    get {_storage._due}
+    set {_uniqueStorage()._due = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _good: WireBackupFindings? = nil
-  fileprivate var _failure: WireMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireBackupState: Sendable {
@@ -10220,6 +10427,11 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
   /// Clears the value of `formerUse`. Subsequent reads from it will return its default value.
   mutating func clearFormerUse() {_uniqueStorage()._formerUse = nil}
 
+  var writeRecords: [WireWriteRecord] {
+    get {_storage._writeRecords}
+    set {_uniqueStorage()._writeRecords = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The numbers are those of tasks.
@@ -12044,7 +12256,7 @@ nonisolated extension WireCard: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireBridge: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Bridge"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}cards\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}cards\0\u{3}is_network\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12054,6 +12266,7 @@ nonisolated extension WireBridge: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.cards) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isNetwork) }()
       default: break
       }
     }
@@ -12066,12 +12279,16 @@ nonisolated extension WireBridge: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.cards.isEmpty {
       try visitor.visitRepeatedStringField(value: self.cards, fieldNumber: 2)
     }
+    if self.isNetwork != false {
+      try visitor.visitSingularBoolField(value: self.isNetwork, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBridge, rhs: WireBridge) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.cards != rhs.cards {return false}
+    if lhs.isNetwork != rhs.isNetwork {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19641,7 +19858,7 @@ nonisolated extension WireExportRequest: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ExportedGuest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}uuid\0\u{1}system\0\u{1}networks\0\u{3}domain_type\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}uuid\0\u{1}system\0\u{1}networks\0\u{3}domain_type\0\u{1}unplugged\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19653,6 +19870,7 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeSingularStringField(value: &self.system) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.networks) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.domainType) }()
+      case 5: try { try decoder.decodeRepeatedBoolField(value: &self.unplugged) }()
       default: break
       }
     }
@@ -19675,6 +19893,9 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.domainType.isEmpty {
       try visitor.visitSingularStringField(value: self.domainType, fieldNumber: 4)
     }
+    if !self.unplugged.isEmpty {
+      try visitor.visitPackedBoolField(value: self.unplugged, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -19683,6 +19904,7 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.system != rhs.system {return false}
     if lhs.networks != rhs.networks {return false}
     if lhs.domainType != rhs.domainType {return false}
+    if lhs.unplugged != rhs.unplugged {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -23753,7 +23975,7 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0\u{1}wrote\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -23875,6 +24097,19 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
           self.kind = .acceptLoss(v)
         }
       }()
+      case 15: try {
+        var v: WireWriteReport?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .wrote(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .wrote(v)
+        }
+      }()
       default: break
       }
     }
@@ -23940,6 +24175,10 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
     case .acceptLoss?: try {
       guard case .acceptLoss(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
+    }()
+    case .wrote?: try {
+      guard case .wrote(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
     default: break
     }
@@ -24137,7 +24376,7 @@ nonisolated extension WireDiskHole: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0\u{1}holes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0\u{1}holes\0\u{1}origins\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24153,6 +24392,7 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.deleted) }()
       case 7: try { try decoder.decodeSingularInt32Field(value: &self.lockDays) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.holes) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.origins) }()
       default: break
       }
     }
@@ -24183,6 +24423,9 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.holes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.holes, fieldNumber: 8)
     }
+    if !self.origins.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.origins, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24195,6 +24438,312 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.deleted != rhs.deleted {return false}
     if lhs.lockDays != rhs.lockDays {return false}
     if lhs.holes != rhs.holes {return false}
+    if lhs.origins != rhs.origins {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDiskTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DiskTurn"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}epoch\0\u{1}server\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.machine != 0 {
+      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDiskTurn, rhs: WireDiskTurn) -> Bool {
+    if lhs.machine != rhs.machine {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.server != rhs.server {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireWritePosition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WritePosition"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}seal\0\u{1}recorder\0\u{1}foreign\0\u{1}era\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .seal(v)
+        }
+      }()
+      case 2: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .recorder(v)
+        }
+      }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .foreign(v)
+        }
+      }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.era) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .seal?: try {
+      guard case .seal(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 1)
+    }()
+    case .recorder?: try {
+      guard case .recorder(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
+    }()
+    case .foreign?: try {
+      guard case .foreign(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    if self.era != 0 {
+      try visitor.visitSingularUInt32Field(value: self.era, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWritePosition, rhs: WireWritePosition) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.era != rhs.era {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireWriteSpan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WriteSpan"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}gaps\0\u{1}lengths\0\u{1}end\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.gaps) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.lengths) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._end) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.gaps.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.gaps, fieldNumber: 1)
+    }
+    if !self.lengths.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.lengths, fieldNumber: 2)
+    }
+    try { if let v = self._end {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWriteSpan, rhs: WireWriteSpan) -> Bool {
+    if lhs.gaps != rhs.gaps {return false}
+    if lhs.lengths != rhs.lengths {return false}
+    if lhs._end != rhs._end {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireWriteOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WriteOrigin"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}device\0\u{1}position\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.volume) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._position) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.volume != 0 {
+      try visitor.visitSingularUInt64Field(value: self.volume, fieldNumber: 1)
+    }
+    if !self.device.isEmpty {
+      try visitor.visitSingularStringField(value: self.device, fieldNumber: 2)
+    }
+    try { if let v = self._position {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWriteOrigin, rhs: WireWriteOrigin) -> Bool {
+    if lhs.volume != rhs.volume {return false}
+    if lhs.device != rhs.device {return false}
+    if lhs._position != rhs._position {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireWriteRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WriteRecord"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}device\0\u{1}span\0\u{1}turns\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.device) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._span) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.turns) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
+    }
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 2)
+    }
+    if !self.device.isEmpty {
+      try visitor.visitSingularStringField(value: self.device, fieldNumber: 3)
+    }
+    try { if let v = self._span {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.turns.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.turns, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWriteRecord, rhs: WireWriteRecord) -> Bool {
+    if lhs.target != rhs.target {return false}
+    if lhs.backup != rhs.backup {return false}
+    if lhs.device != rhs.device {return false}
+    if lhs._span != rhs._span {return false}
+    if lhs.turns != rhs.turns {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireWriteReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WriteReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{1}backup\0\u{1}turn\0\u{1}span\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.volume) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._turn) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._span) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.volume != 0 {
+      try visitor.visitSingularUInt64Field(value: self.volume, fieldNumber: 1)
+    }
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 2)
+    }
+    try { if let v = self._turn {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._span {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWriteReport, rhs: WireWriteReport) -> Bool {
+    if lhs.volume != rhs.volume {return false}
+    if lhs.backup != rhs.backup {return false}
+    if lhs._turn != rhs._turn {return false}
+    if lhs._span != rhs._span {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24548,61 +25097,109 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
   static let protoMessageName: String = _protobuf_package + ".BackupResultState"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}target\0\u{1}since\0\u{1}good\0\u{1}failure\0\u{3}failed_at\0\u{1}due\0")
 
+  fileprivate class _StorageClass {
+    var _machine: UInt64 = 0
+    var _target: String = String()
+    var _since: Int64 = 0
+    var _good: WireBackupFindings? = nil
+    var _failure: WireMessage? = nil
+    var _failedAt: Int64 = 0
+    var _due: [WireBackupRun] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _machine = source._machine
+      _target = source._target
+      _since = source._since
+      _good = source._good
+      _failure = source._failure
+      _failedAt = source._failedAt
+      _due = source._due
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.since) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._good) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.failedAt) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.due) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._machine) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._target) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._since) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._good) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._failedAt) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._due) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.machine != 0 {
-      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
-    }
-    if !self.target.isEmpty {
-      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
-    }
-    if self.since != 0 {
-      try visitor.visitSingularInt64Field(value: self.since, fieldNumber: 3)
-    }
-    try { if let v = self._good {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._failure {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    if self.failedAt != 0 {
-      try visitor.visitSingularInt64Field(value: self.failedAt, fieldNumber: 6)
-    }
-    if !self.due.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.due, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._machine != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._machine, fieldNumber: 1)
+      }
+      if !_storage._target.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._target, fieldNumber: 2)
+      }
+      if _storage._since != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._since, fieldNumber: 3)
+      }
+      try { if let v = _storage._good {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._failure {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._failedAt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._failedAt, fieldNumber: 6)
+      }
+      if !_storage._due.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._due, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupResultState, rhs: WireBackupResultState) -> Bool {
-    if lhs.machine != rhs.machine {return false}
-    if lhs.target != rhs.target {return false}
-    if lhs.since != rhs.since {return false}
-    if lhs._good != rhs._good {return false}
-    if lhs._failure != rhs._failure {return false}
-    if lhs.failedAt != rhs.failedAt {return false}
-    if lhs.due != rhs.due {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._machine != rhs_storage._machine {return false}
+        if _storage._target != rhs_storage._target {return false}
+        if _storage._since != rhs_storage._since {return false}
+        if _storage._good != rhs_storage._good {return false}
+        if _storage._failure != rhs_storage._failure {return false}
+        if _storage._failedAt != rhs_storage._failedAt {return false}
+        if _storage._due != rhs_storage._due {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -29523,7 +30120,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{4}\u{7}former_use\0\u{2}W\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{4}\u{7}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -29547,6 +30144,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _isRaw: Bool = false
     var _fileBytes: Int64 = 0
     var _formerUse: WireFormerUse? = nil
+    var _writeRecords: [WireWriteRecord] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -29578,6 +30176,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _isRaw = source._isRaw
       _fileBytes = source._fileBytes
       _formerUse = source._formerUse
+      _writeRecords = source._writeRecords
     }
   }
 
@@ -29660,6 +30259,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
         case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._fileBytes) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._formerUse) }()
+        case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._writeRecords) }()
         case 245: try {
           var v: UInt64?
           try decoder.decodeSingularUInt64Field(value: &v)
@@ -29761,6 +30361,9 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._formerUse {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
+      if !_storage._writeRecords.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._writeRecords, fieldNumber: 31)
+      }
       try { if case .moving(let v)? = _storage._state {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 245)
       } }()
@@ -29797,6 +30400,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._isRaw != rhs_storage._isRaw {return false}
         if _storage._fileBytes != rhs_storage._fileBytes {return false}
         if _storage._formerUse != rhs_storage._formerUse {return false}
+        if _storage._writeRecords != rhs_storage._writeRecords {return false}
         return true
       }
       if !storagesAreEqual {return false}
