@@ -50,18 +50,17 @@ import XenAdapter
         }
     }
 
-    @Test("a multipath device without a path may hold writes that the kernel does not count", arguments: ["A", "F"])
-    func asksMultipath(state: String) throws {
+    @Test("a multipath device with a blocked path may hold writes that the kernel does not count", arguments: [false, true])
+    func looksAtPaths(isBlocked: Bool) throws {
         try withFolder { (folder) throws in
-            try FileManager.default.createDirectory(atPath: "\(folder)/253:0/dm", withIntermediateDirectories: true)
-            // `echo` stands in for dmsetup and prints the name.
-            let status = "0 2048 multipath 2 0 0 0 1 1 A 0 2 0 8:0 F 1 8:16 \(state) 1"
-            for (file, text) in [("dm/uuid", "mpath-36"), ("dm/name", status), ("inflight", "0 0")] {
-                try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/253:0/\(file)"))
+            for (name, text) in [("dm/uuid", "mpath-36"), ("slaves/sda/device/state", isBlocked ? "blocked" : "running")] {
+                let file = URL(fileURLWithPath: "\(folder)/0:0/\(name)")
+                try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+                try Data(text.utf8).write(to: file)
             }
-            let writes = QueuedWrites(of: 7, foreign: ["253:0"], blockDevices: folder, dmsetup: "/bin/echo")
+            let writes = QueuedWrites(of: 7, foreign: ["0:0"], blockDevices: folder)
 
-            #expect(writes.drain(within: .zero) == (state == "A"))
+            #expect(writes.drain(within: isBlocked ? .zero : .seconds(300)) == !isBlocked)
         }
     }
 

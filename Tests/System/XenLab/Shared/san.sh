@@ -2,7 +2,7 @@
 lun=san:360000000000000000e0000000001000
 address=${lun}1
 options=(--iscsi "$filer,$second_portal" --chap-user ovm --password-file "$work/secret")
-own_parts="path queued lock"
+own_parts="path queued script lock"
 
 storage_create() {
   truncate -s 1G "$store/lun1"
@@ -88,4 +88,64 @@ SCRIPT
     leaves $victim
     settles'
   needs "  the server returns" 'all_return; until_true $PATIENCE "pool storage check vms"; settles'
+}
+
+# Xen's own script gives one guest the multipath device of LUN 2, and another guest a linear device on it.
+# Their kernel only sleeps: it needs no time to boot, and the pool detaches nothing from a paused guest.
+part_script() {
+  victim=$(other "$(place one)") spare=${lun#san:}2
+  local -A devices=([direct$round]=/dev/mapper/$spare [linear$round]=/dev/mapper/linear) blocks=([direct$round]=60000 [linear$round]=60001)
+  has_landed() { dd if="$store/lun2" bs=4k skip="${blocks[$1]}" count=1 status=none | grep -aq "$1"; }
+  gcc -m32 -nostdlib -static -Wl,-N,-Ttext=0x100000,--build-id=none,--section-start=.note.Xen=0x100100,--no-warn-rwx-segments \
+    -o "$SHARE/sleeper" -x assembler - <<'KERNEL'
+.globl _start
+_start: sti; hlt; jmp _start
+.section .note.Xen, "a", @note
+.long 4, 4, 18; .asciz "Xen"; .long _start # XEN_ELFNOTE_PHYS32_ENTRY
+KERNEL
+  printf 'multipaths {\n multipath {\n  wwid %s\n  no_path_retry queue\n }\n}\n' $spare >"$SHARE/spare.conf"
+  for name in "${!devices[@]}"; do
+    cat >"$work/$name.cfg" <<CONFIGURATION
+name = "$name"
+type = "pvh"
+kernel = "/host/sleeper"
+memory = 64
+disk = ["vdev=xvda,script=block,target=${devices[$name]}"]
+CONFIGURATION
+  done
+  needs "two guests have another script" '
+    in_dom0 -$victim "cp /host/spare.conf /etc/multipath/conf.d/; multipath -a $spare; multipathd reconfigure"
+    until_true $PATIENCE "in_dom0 -$victim \"[ -b /dev/mapper/$spare ]; dmsetup table $spare\" | grep queue_if_no_path"
+    in_dom0 -$victim "[ -b /dev/mapper/linear ] || dmsetup create linear --table \"0 524288 linear /dev/mapper/$spare 0\""
+    for name in ${!devices[@]}; do
+      pool vm create -f "$work/$name.cfg" --protect off --preferred xen$victim
+      pool vm start $name
+    done'
+  needs "  a queued write prevents a detachment" '
+    nft "add rule ip lab input ip saddr 10.77.0.$victim ip daddr { $filer, $second_portal } drop"
+    for name in ${!devices[@]}; do
+      in_dom0 -$victim "setsid -f dd of=${devices[$name]} bs=4k seek=${blocks[$name]} oflag=direct conv=sync,nocreat <<<$name &>/dev/null"
+      pool vm disk detach $name xvda --force --no-wait
+    done
+    for name in ${!devices[@]}; do
+      rests $name
+      pool task ls | grep "$name .*failed.*ovm storage ls"
+      [ "$(path_of $name)" = ${devices[$name]} ]
+    done'
+  needs "  and a stop" '
+    for name in ${!devices[@]}; do pool vm stop $name --force --no-wait; done
+    for name in ${!devices[@]}; do until_true $PATIENCE "in_dom0 -$victim gone $name"; done
+    fails until_true 60 "is direct$round PoweredOff || is linear$round PoweredOff"
+    for name in ${!devices[@]}; do fails has_landed $name; done'
+  needs "  the storage is back" '
+    unblock
+    for name in ${!devices[@]}; do
+      becomes $name PoweredOff
+      has_landed $name
+      pool vm delete $name
+    done
+    in_dom0 -$victim "dmsetup remove --retry linear; rm /etc/multipath/conf.d/spare.conf; multipath -w $spare"
+    until_true $PATIENCE "in_dom0 -$victim \"! dmsetup info $spare || multipath -f $spare\""
+    until_true $PATIENCE "is_seen vms"
+    settles'
 }
