@@ -101,6 +101,11 @@ class TruthTests(unittest.TestCase):
         for status, expected in (("Frozen", []), ("Running", ["false-status"]), ("Unknown", ["false-status"])):
             self.finds(expected, isolated(10, 50, ALL), frozen(20, 52), says(20, 50, status, master=None))
 
+    def test_the_source_of_an_undecided_migration_is_frozen_only_with_its_server(self):
+        sent = [host(18, "alpha", "paused"), host(18, "alpha", "sent"), host(52, "alpha", "started")]
+        for bar, expected in (([host(20, "alpha", "barred")], []), ([], ["false-status"])):
+            self.finds(expected, isolated(10, 50, ALL), sent, bar, says(20, 50, "Frozen", master=None))
+
     def test_a_protected_machine_runs_again_as_soon_as_it_can(self):
         self.finds([], power_cut(30), started(45))
         self.finds(["not-protected"], power_cut(30), started(70))

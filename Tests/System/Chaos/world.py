@@ -101,9 +101,18 @@ class World:
 
     def read_domains(self, history):
         living = {}
+        # The source of a migration stays until the migration is decided, so the holder can still freeze it.
+        sent = {}
         for event in history:
             kind = event.get("kind", event["event"])
             key = (event.get("server"), event.get("domain"))
+            for each in [each for each in sent if key in (each, (each[0], None))]:
+                if kind == "barred":
+                    self.switch(sent[each].frozen, event, True)
+                elif kind in ("power-off", "reset", "booted", "stopped", "started"):
+                    self.switch(sent.pop(each).frozen, event, False)
+            if kind == "sent" and key in living:
+                sent[key] = living[key]
             if kind == "started" and key not in living:
                 living[key] = Domain(event["name"], event["server"], event["at"], self.end)
                 self.domains.append(living[key])
@@ -117,7 +126,7 @@ class World:
         for domain in self.domains:
             # A migration pauses a domain too, but without the bar.
             pauses = spans(set(range(domain.start, domain.stop)) - domain.running)
-            domain.frozen = union(pause for pause in pauses if not self.barred[domain.server].isdisjoint(pause))
+            domain.frozen |= union(pause for pause in pauses if not self.barred[domain.server].isdisjoint(pause))
 
     def conclude(self):
         """Where the world is unsure, each set errs in favour of the pool."""
