@@ -25,7 +25,7 @@ struct ThinPoolEngine: StorageEngine {
     // MARK: The repository
 
     /// A look waits for the lock of LVM, which each change of a volume holds.
-    var graceTime: Duration { .seconds(45) }
+    var graceTime: Duration { settings.silenceTime * 4.5 }
 
     /// No other server writes to a thin pool.
     func probe() throws(StorageStop) {}
