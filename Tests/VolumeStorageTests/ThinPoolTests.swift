@@ -49,7 +49,8 @@ struct ThinPoolTests {
         let storage = Scene.storage {
             lvm.settings(&$0)
             $0.lookTime = .seconds(2)
-            $0.silenceTime = .seconds(1)
+            // A thin pool is silent after 5.5 times this time.
+            $0.silenceTime = .milliseconds(200)
         }
         _ = await storage.perform(.prepare(lvm.place), as: attempt(1), progress: { _ in })
         // On a busy computer the first look can be slow too. It goes on, and a later call has its result.
