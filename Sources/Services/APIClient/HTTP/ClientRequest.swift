@@ -71,4 +71,11 @@ package struct ClientLimits: Hashable, Sendable {
     package var silence = Duration.seconds(45)
 
     package init() {}
+
+    /// The limits for the newest of several connections that are opened at once. A slow server makes one handshake after the other.
+    func sharingServer(amongHandshakes count: Int) -> ClientLimits {
+        var limits = self
+        limits.connect = connect * min(count, 4)
+        return limits
+    }
 }

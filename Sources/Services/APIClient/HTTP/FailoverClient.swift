@@ -25,6 +25,8 @@ package actor FailoverClient {
     private var lastGood: NetworkAddress?
     /// The open connections without a request. A server never has more of them than it had requests at the same time.
     private var idle: [NetworkAddress: [HTTPConnection]] = [:]
+    /// The number of connections that are being opened.
+    private var handshakes = 0
     /// The server whose state this client reads while there is no Server Pool Master; nil if there is one.
     var olderSource: NetworkAddress?
     /// The clock for the timeout of all attempts together.
@@ -163,7 +165,10 @@ package actor FailoverClient {
         while let kept = idle[address]?.popLast() {
             if await kept.isReusable() { return kept }
         }
-        return try await HTTPConnection.open(address, tls: context(for: address), limits: limits, group: group)
+        handshakes += 1
+        defer { handshakes -= 1 }
+        let patient = limits.sharingServer(amongHandshakes: handshakes)
+        return try await HTTPConnection.open(address, tls: context(for: address), limits: patient, group: group)
     }
 
     /// Returns the TLS context that identifies the server at this address.
