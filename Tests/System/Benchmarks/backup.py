@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures backups and snapshots of a pool of three real agents on XFS, and restic and borg on the same image file.
 
-usage: backup.py OVM [--mebibytes 20480] [--seconds 10] [--folder /var/tmp] [--json FILE]
+usage: backup.py OVM [--mebibytes 20480] [--seconds 10] [--folder /var/tmp] [--only-restore] [--json FILE]
 
 --mebibytes is the size of the disk for the daily backup. Those for the snapshot and the restore have half of it, and the template a
 twentieth. The repository and the targets are two new XFS file systems on loop devices in --folder, which needs 55 GiB with the defaults.
@@ -250,6 +250,7 @@ def main():
     parser.add_argument("--mebibytes", type=int, default=20480)
     parser.add_argument("--seconds", type=int, default=10)
     parser.add_argument("--folder", default="/var/tmp")
+    parser.add_argument("--only-restore", action="store_true")
     parser.add_argument("--json")
     options = parser.parse_args()
     if os.geteuid() != 0:
@@ -263,7 +264,9 @@ def main():
         started.append(storage.FileSystem(f"{options.folder}/targets", options.mebibytes + 1024))
         started.append(bench.Pool(os.path.abspath(options.program), options.folder))
         contest = Contest(started[2], started[0], started[1], options)
-        rows = contest.restore() + contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
+        rows = contest.restore()
+        if not options.only_restore:
+            rows += contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
         storage.show([line | {"goal": f"{line['ratio']:.3f} {line['goal']}"} for line in rows])
         if options.json:
             with open(options.json, "w") as file:
