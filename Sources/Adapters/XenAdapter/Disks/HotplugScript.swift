@@ -61,6 +61,17 @@ package enum HotplugScript {
           done
           fail "$path is in use outside the pool (${user##*/}). Look for its user with 'xl list' and 'losetup'."
         }
+        # Prints a loop device or an error, and waits for the script's end. It has its own process, because libxl kills a late script.
+        lend_loop() {
+          trap "" PIPE
+          # A file system in memory has no direct I/O.
+          loop=$(losetup $access --find --show --sector-size 512 --direct-io=on "$path" 2>/dev/null) \
+            || loop=$(losetup $access --find --show "$path" 2>&1)
+          echo "$loop"
+          read -r _
+          # The kernel removes a loop device that is in use when its last user has gone.
+          [[ $loop != /dev/loop* ]] || losetup --detach "$loop"
+        }
 
         if [ "$1" = remove ]; then
           # blkback closes the device after this script. The loop device goes with it.
@@ -78,11 +89,10 @@ package enum HotplugScript {
         elif [ -f "$path" ]; then
           path=$(readlink -f "$path")
           require_unused find_file_user
-          # A file system in memory has no direct I/O.
-          loop=$(losetup $access --find --show --sector-size 512 --direct-io=on "$path" 2>/dev/null) \
-            || loop=$(losetup $access --find --show "$path" 2>&1) || fail "$loop"
-          # The kernel removes a loop device that is in use when its last user has gone.
-          trap 'losetup --detach "$loop"' EXIT
+          coproc lend_loop
+          trap 'echo >&"${COPROC[1]}"; wait' EXIT
+          read -r loop <&"${COPROC[0]}"
+          [[ $loop == /dev/loop* ]] || fail "$loop"
           below=/sys/block/${loop##*/}
         else
           fail "$path does not exist, or is neither a file nor a block device."
