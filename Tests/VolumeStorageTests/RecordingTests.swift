@@ -102,6 +102,18 @@ struct RecordingTests {
         #expect(await guest.agent.finalWrites(in: guest.journal, since: resting)?.end == .lost)
     }
 
+    @Test("a file that replaces the disk of a running guest ends the record")
+    func findsOtherFile() async throws {
+        let guest = try await Guest()
+        let running = try #require(await guest.agent.position(of: guest.disk, in: guest.turn))
+
+        try SmallXFS.run("/bin/sh", "-c", "cp \"$0\" \"$0.new\" && mv \"$0.new\" \"$0\"", guest.disk.path)
+
+        #expect(await guest.agent.writes(to: guest.disk, in: guest.turn, since: running).end == .foreign)
+        await guest.pass([.willDestroy, .destroyed])
+        #expect(await guest.agent.finalWrites(in: guest.journal, since: running)?.end == .lost)
+    }
+
     @Test("a write to the file of a stopped machine is found, also after the next start")
     func findsOtherWriter() async throws {
         let guest = try await Guest()

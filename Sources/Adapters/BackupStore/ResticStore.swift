@@ -2,6 +2,7 @@ package import AgentPorts
 import Dispatch
 package import PoolModel
 import ServerEnvironment
+import Synchronization
 
 /// Stores backups with restic.
 package final class ResticStore: BackupStorePort {
@@ -12,6 +13,7 @@ package final class ResticStore: BackupStorePort {
 
     private let settings: BackupStoreSettings
     private let threads = CallThreads(name: "ovm.backup", most: 32, mostWaiting: 256)
+    private let restores = Mutex(0)
 
     /// - Parameter folder: an absolute path for restic's cache and for temporary files. Only this store may use it.
     package convenience init(folder: String) { self.init(BackupStoreSettings(folder: folder)) }
@@ -68,8 +70,14 @@ package final class ResticStore: BackupStorePort {
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool = true,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) {
+        // Several programs for each of many restores would take the memory of Domain-0, and the threads of the backups.
+        let isAlone = restores.withLock { count in
+            count += 1
+            return count == 1
+        }
+        defer { restores.withLock { $0 -= 1 } }
         // Without the cache, each restic would fetch the index again.
-        for mayShare in [isZeroed && usesCache, false] {
+        for mayShare in [isAlone && isZeroed && usesCache, false] {
             let folders = try await run(on: target) { (restic) throws(BackupError) -> [Manifest.Disk] in
                 let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
                 let reader = usesCache ? restic : restic.withEmptyCache

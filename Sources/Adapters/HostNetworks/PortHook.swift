@@ -52,6 +52,7 @@ struct PortHook {
         mac=${mac,,}
         bridge=${values#*$'\n'}
         [[ $mac =~ ^([0-9a-f]{2}:){5}[0-9a-f]{2}$ ]] || fail "xenstore has no MAC address or no bridge for $port. Retry."
+        [[ $bridge != *[[:space:]\'\"]* ]] || fail "The bridge of $port has an invalid name. Start its virtual machine with ovm."
         file='\#(paths.rules)'/$mac.nft
         [ -s "$file" ] && rules=$(<"$file") || fail "The interface $mac has no filter on this server. Start its virtual machine with ovm."
         [ "${rules%%$'\n'*}" = "# bridge $bridge" ] \

@@ -342,13 +342,17 @@ package actor AgentLoop {
     private nonisolated func serveCalls() async {
         let (ports, disks) = (self.ports, await diskGuard)
         let writes = await writeReporter
+        let hasListed = Atomic(false)
         await withDiscardingTaskGroup { group in
             for await call in calls {
-                group.addTask {
+                group.addTask { @Sendable in
                     if let refusal = await disks?.refusal(of: call) { return self.submit(refusal) }
                     let rest = await writes?.prepare(call)
                     guard let answer = await call.perform(through: ports, disks, tell: { self.submit($0) }) else { return }
                     if let rest, case .operationEnded(_, .done) = answer { await writes?.finish(rest) }
+                    if case .domainsListed(let domains?, _) = answer, !hasListed.exchange(true, ordering: .relaxed) {
+                        writes?.distrustEnded(inFirstList: domains)
+                    }
                     self.submit(answer)
                 }
             }

@@ -42,6 +42,15 @@ struct WriteReporter: Sendable {
         }
     }
 
+    /// Nobody knows who has used the disks of a guest that ended while no agent ran. Runs before the core can destroy its domain.
+    func distrustEnded(inFirstList domains: [DomainReport]) {
+        let turns = domains.compactMap { domain -> DiskTurn? in
+            guard case .ended = domain.state else { return nil }
+            return domain.ownership.map { turn(of: $0) }
+        }
+        for journal in port.journals() where turns.contains(journal.turn) { port.void(journal) }
+    }
+
     /// Returns the disks that need a recorder.
     private func begin(_ turn: DiskTurn) async -> [VolumePlace] {
         // The first domain of this turn may have written, and its journal looks complete.

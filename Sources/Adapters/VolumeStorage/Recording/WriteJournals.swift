@@ -9,6 +9,8 @@ struct WriteJournal: Codable, Sendable {
     var recorder = UInt64.random(in: .min ... .max)
     /// Whether the guest came from another server, so that the disk has not rested before this turn.
     var hasArrived = false
+    /// The inode at the disk's path before the recorder began; 0 for a block device. The guest keeps its file if somebody replaces it.
+    var inode: UInt64?
     var firstSeal: UInt64?
     /// Whether the recorder is in its place.
     var isAttached = false

@@ -34,13 +34,14 @@ package final class WriteRecording: WriteRecordPort {
 
     package func position(of volume: VolumePlace, in turn: DiskTurn?) async -> WritePosition? {
         guard volume.repository.kind == .folder || volume.repository.kind == .san, recorders.accepts(volume.size) else { return nil }
-        guard let turn else { return await seal(of: volume).map { .resting(seal: $0) } }
+        guard let file = await look(at: volume) else { return nil }
+        guard let turn else { return .resting(seal: file.seal) }
         let name = Self.name(volume, turn)
         return await ask(about: volume, within: Self.backupTime) { [recorders, files] () throws(StorageStop) -> WritePosition in
             if let known = files[name], known.isAttached, recorders.isRecording(known.recorder) {
                 return .recording(recorder: known.recorder, era: try recorders.beginEra(of: known.recorder))
             }
-            let journal = WriteJournal()
+            let journal = WriteJournal(inode: file.inode)
             files.begin(journal, as: name)
             _ = try recorders.attach(journal.recorder, to: volume.path)
             files.change(name, of: journal.recorder) { $0.isAttached = true }
@@ -49,11 +50,10 @@ package final class WriteRecording: WriteRecordPort {
     }
 
     package func writes(to volume: VolumePlace, in turn: DiskTurn?, since position: WritePosition) async -> WriteSpan {
-        guard let turn else {
-            guard let seal = await seal(of: volume) else { return WriteSpan(end: .lost) }
-            return WriteSpan(end: position == .resting(seal: seal) ? position : .foreign)
-        }
-        let start = files[Self.name(volume, turn)]?.continuation(of: position) ?? .lost
+        guard let file = await look(at: volume) else { return WriteSpan(end: .lost) }
+        guard let turn else { return WriteSpan(end: position == .resting(seal: file.seal) ? position : .foreign) }
+        guard let journal = files[Self.name(volume, turn)] else { return WriteSpan(end: .lost) }
+        let start = journal.inode == file.inode ? journal.continuation(of: position) : .foreign
         guard case .recording(let recorder, let era) = start else { return WriteSpan(end: start) }
         let span = await ask(about: volume, within: Self.backupTime) { [recorders] () throws(StorageStop) -> WriteSpan in
             let pieces = try recorders.pieces(of: recorder, since: era)
@@ -71,10 +71,13 @@ package final class WriteRecording: WriteRecordPort {
         let recorder = journal.recorder
         let recorders = recorders
         switch event {
-        case .willArrive: files.change(name, of: recorder) { $0.hasArrived = true }
-        case .willStart:
-            let seal = await seal(of: volume)
-            files.change(name, of: recorder) { $0.firstSeal = seal }
+        case .willStart, .willArrive:
+            guard let file = await look(at: volume) else { return files.void(name) }
+            files.change(name, of: recorder) { journal in
+                journal.hasArrived = event == .willArrive
+                journal.inode = file.inode
+                journal.firstSeal = file.seal
+            }
         case .built:
             let isUnwritten = await ask(about: volume) { () throws(StorageStop) in try recorders.attach(recorder, to: volume.path) }
             files.change(name, of: recorder) { journal in
@@ -86,8 +89,8 @@ package final class WriteRecording: WriteRecordPort {
             files.change(name, of: recorder) { $0.sawEnd = isRecording == true }
         case .destroyed:
             guard journal.sawEnd, await ask(about: nil, { () throws(StorageStop) in try recorders.end(recorder) }) != nil else { return }
-            let seal = await seal(of: volume)
-            files.change(name, of: recorder) { $0.lastSeal = seal }
+            guard let file = await look(at: volume), file.inode == journal.inode else { return }
+            files.change(name, of: recorder) { $0.lastSeal = file.seal }
         }
     }
 
@@ -104,13 +107,15 @@ package final class WriteRecording: WriteRecordPort {
 
     // MARK: The storage
 
-    /// Each write to a file changes its ctime, and no program can set that back.
-    private func seal(of volume: VolumePlace) async -> UInt64? {
-        guard volume.repository.kind.hasFiles else { return 0 }
+    /// A write to a file changes its ctime, and no program can set that back. A mapped page does that only if it is clean.
+    private func look(at volume: VolumePlace) async -> (inode: UInt64, seal: UInt64)? {
+        guard volume.repository.kind.hasFiles else { return (0, 0) }
         let engine = storage.engine(for: volume.repository)
-        return await ask(about: volume) { () throws(StorageStop) -> UInt64 in
+        return await ask(about: volume) { () throws(StorageStop) -> (inode: UInt64, seal: UInt64) in
             let file = try engine.open(volume.file)
-            return try file.status().inode.byteSwapped ^ UInt64(bitPattern: file.changeTime())
+            try file.sync()
+            let inode = try file.status().inode
+            return (inode, inode.byteSwapped ^ UInt64(bitPattern: try file.changeTime()))
         }
     }
 

@@ -67,10 +67,11 @@ enum BackupWords {
         """,
         .backupIsAmbiguous: "Several backups begin with {backup}. => Give more digits[; `ovm backup ls -o json` shows all of them].",
         .backupIsComplete: """
-        Backup {backup} is complete. It has read {read} and added {added}.{reading=unsupported? It has read all data, because the \
-        server cannot record the writes to a disk.}{reading=record-lost? It has read all data, because the record of the guest's writes \
-        has a gap, as after a power cut or a resize.}{reading=other-use? It has read all data, because a disk was attached, shared or \
-        changed outside the pool's record.}{reading=tracking-wrong? It has read all data, because the storage had not shown all changes.}
+        Backup {backup} is complete. It has read {read} and added {added}.{reading=unsupported? It has read a whole disk, because the \
+        server cannot record its writes.}{reading=record-lost? It has read a whole disk, because the record of the guest's writes \
+        has a gap, as after a power cut or a resize.}{reading=other-use? It has read a whole disk, because that was attached, shared or \
+        changed outside the pool's record.}{reading=no-base? It has read a whole disk, because it had no earlier backup to compare it \
+        with.}{reading=tracking-wrong? It has read all data, because the storage had not shown all changes.}
         """,
         .backupLacksBootFiles: """
         The machine boots from files of its server that the backup does not have: {files}. Keep a copy of them.
