@@ -340,7 +340,7 @@ let testTargets: [Target] = [
         of: "AgentRuntime",
         alsoImport: [
             "AgentPorts", "PrometheusMetrics", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "OpenSSLTransport", "Logging",
-            "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "EventLoops",
+            "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOPosix", "EventLoops",
         ]),
     tests(
         of: "PeerNetworking",

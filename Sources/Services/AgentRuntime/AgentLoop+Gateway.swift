@@ -16,13 +16,15 @@ extension AgentLoop: PoolGateway {
     package nonisolated(nonsending) func write(
         _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?
     ) async -> GatewayWrite {
-        let entry = PoolEntry(command: command, principal: principal, proposedAt: .zero, reason: reason)
-        if let fault = WirePoolCoding().fault(of: entry) {
+        let wire = WirePoolCoding()
+        let draft = PoolEntry(command: command, principal: principal, proposedAt: .zero, reason: reason)
+        let entry = draft.keeping(wire.bytes(of: draft))
+        if let fault = wire.fault(of: entry) {
             let present = await context()
             return GatewayWrite(answer: .outcome(.refused(PoolRefusal(.invalidValue, fault)), index: present.index), context: present)
         }
         let (client, answer) = (makeClient(), PendingAnswer<GatewayWrite>())
-        await handOver { loop in
+        let request: @Sendable (isolated AgentLoop) -> Void = { loop in
             // An agent that has ended would never answer.
             guard !loop.hasEnded else {
                 return answer.give(GatewayWrite(answer: .notTaken(cause: .agentIsStopping), context: loop.answerContext()))
@@ -30,7 +32,12 @@ extension AgentLoop: PoolGateway {
             loop.writes[client] = answer
             loop.take(.submit(client, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected))
         }
+        if wire.size(of: entry) < LargeWriteQueue.bytes { await handOver(request) } else { await queueLarge(request) }
         return await answer.value()
+    }
+
+    private func queueLarge(_ request: @escaping @Sendable (isolated AgentLoop) -> Void) {
+        if hasEnded { request(self) } else { largeWrites.add { request(self) } }
     }
 
     package nonisolated(nonsending) func read<Value: Sendable>(

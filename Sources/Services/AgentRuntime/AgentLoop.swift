@@ -31,6 +31,7 @@ package actor AgentLoop {
     let shared: SharedState
     /// The requests that their callers have not passed to the loop yet.
     let inbox = Mutex<[@Sendable (isolated AgentLoop) -> Void]>([])
+    let largeWrites: LargeWriteQueue
     let nextClient = Atomic<UInt64>(1)
     var writes: [ClientRequestID: PendingAnswer<GatewayWrite>] = [:]
     var reads: [ClientRequestID: PendingRead] = [:]
@@ -65,6 +66,7 @@ package actor AgentLoop {
         coder = core.coder
         self.ports = ports
         executor = LoopExecutor(eventLoop)
+        largeWrites = LargeWriteQueue(on: eventLoop)
         self.watch = watch
         self.log = log
         (calls, callQueue) = AsyncStream.makeStream()
@@ -93,6 +95,7 @@ package actor AgentLoop {
             return outcome
         }
         timer?.cancel()
+        largeWrites.passAll()
         failWaitingClients()
         switch outcome {
         case .stopped: return
@@ -165,8 +168,6 @@ package actor AgentLoop {
     }
 
     var hasEnded: Bool { end != nil }
-
-    /// The cause for clients that get no answer from an agent that has ended.
 
     // MARK: Effects
 
@@ -342,17 +343,15 @@ package actor AgentLoop {
     private nonisolated func serveCalls() async {
         let (ports, disks) = (self.ports, await diskGuard)
         let writes = await writeReporter
-        let hasListed = Atomic(false)
+        let lingering = LingeringDomains()
         await withDiscardingTaskGroup { group in
             for await call in calls {
-                group.addTask { @Sendable in
+                group.addTask {
                     if let refusal = await disks?.refusal(of: call) { return self.submit(refusal) }
                     let rest = await writes?.prepare(call)
                     guard let answer = await call.perform(through: ports, disks, tell: { self.submit($0) }) else { return }
                     if let rest, case .operationEnded(_, .done) = answer { await writes?.finish(rest) }
-                    if case .domainsListed(let domains?, _) = answer, !hasListed.exchange(true, ordering: .relaxed) {
-                        writes?.distrustEnded(inFirstList: domains)
-                    }
+                    if case .domainsListed(let domains?, _) = answer { writes?.distrust(lingering.among(domains)) }
                     self.submit(answer)
                 }
             }

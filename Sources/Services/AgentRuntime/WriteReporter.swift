@@ -27,7 +27,10 @@ struct WriteReporter: Sendable {
             return Rest(event: .built, disks: await begin(turn), turn: turn)
         case .perform(_, .destroy(let domain)):
             let journals = port.journals()
-            guard !journals.isEmpty, let turn = await self.turn(ofDomain: domain), let state = await self.state() else { return nil }
+            guard !journals.isEmpty, let found = await report(of: domain), let owner = found.ownership, let state = await self.state(),
+                !Self.isPreserved(found, for: state.machines[owner.machine])
+            else { return nil }
+            let turn = self.turn(of: owner)
             let disks = journals.filter { $0.turn == turn }.compactMap { Self.place(of: $0.volume, state) }
             for disk in disks { await port.note(.willDestroy, of: disk, in: turn) }
             return Rest(event: .destroyed, disks: disks, turn: turn)
@@ -42,12 +45,10 @@ struct WriteReporter: Sendable {
         }
     }
 
-    /// Nobody knows who has used the disks of a guest that ended while no agent ran. Runs before the core can destroy its domain.
-    func distrustEnded(inFirstList domains: [DomainReport]) {
-        let turns = domains.compactMap { domain -> DiskTurn? in
-            guard case .ended = domain.state else { return nil }
-            return domain.ownership.map { turn(of: $0) }
-        }
+    /// Gives the journals of these domains a gap.
+    func distrust(_ domains: [DomainReport]) {
+        let turns = domains.compactMap(\.ownership).map { turn(of: $0) }
+        guard !turns.isEmpty else { return }
         for journal in port.journals() where turns.contains(journal.turn) { port.void(journal) }
     }
 
@@ -69,8 +70,14 @@ struct WriteReporter: Sendable {
 
     private func turn(of owner: DomainOwnership) -> DiskTurn { DiskTurn(machine: owner.machine, epoch: owner.epoch, server: server) }
 
-    private func turn(ofDomain domain: UInt32) async -> DiskTurn? {
-        do { return try await hypervisor.listDomains().first { $0.domain == domain }?.ownership.map { turn(of: $0) } } catch { return nil }
+    private func report(of domain: UInt32) async -> DomainReport? {
+        do { return try await hypervisor.listDomains().first { $0.domain == domain } } catch { return nil }
+    }
+
+    /// A vm.cfg preserves an ended domain so that an operator can work on it.
+    private static func isPreserved(_ domain: DomainReport, for machine: VirtualMachine?) -> Bool {
+        guard case .ended = domain.state, let machine, let end = machine.placement?.end else { return false }
+        return machine.endAction(for: end.reason) == .preserve
     }
 
     // MARK: Reports

@@ -34,7 +34,7 @@ package final class WriteRecording: WriteRecordPort {
 
     package func position(of volume: VolumePlace, in turn: DiskTurn?) async -> WritePosition? {
         guard volume.repository.kind == .folder || volume.repository.kind == .san, recorders.accepts(volume.size) else { return nil }
-        guard let file = await look(at: volume) else { return nil }
+        guard let file = await look(at: volume, isResting: turn == nil) else { return nil }
         guard let turn else { return .resting(seal: file.seal) }
         let name = Self.name(volume, turn)
         return await ask(about: volume, within: Self.backupTime) { [recorders, files] () throws(StorageStop) -> WritePosition in
@@ -89,7 +89,7 @@ package final class WriteRecording: WriteRecordPort {
             files.change(name, of: recorder) { $0.sawEnd = isRecording == true }
         case .destroyed:
             guard journal.sawEnd, await ask(about: nil, { () throws(StorageStop) in try recorders.end(recorder) }) != nil else { return }
-            guard let file = await look(at: volume), file.inode == journal.inode else { return }
+            guard let file = await look(at: volume, isResting: true), file.inode == journal.inode else { return }
             files.change(name, of: recorder) { $0.lastSeal = file.seal }
         }
     }
@@ -108,12 +108,12 @@ package final class WriteRecording: WriteRecordPort {
     // MARK: The storage
 
     /// A write to a file changes its ctime, and no program can set that back. A mapped page does that only if it is clean.
-    private func look(at volume: VolumePlace) async -> (inode: UInt64, seal: UInt64)? {
+    private func look(at volume: VolumePlace, isResting: Bool = false) async -> (inode: UInt64, seal: UInt64)? {
         guard volume.repository.kind.hasFiles else { return (0, 0) }
         let engine = storage.engine(for: volume.repository)
         return await ask(about: volume) { () throws(StorageStop) -> (inode: UInt64, seal: UInt64) in
             let file = try engine.open(volume.file)
-            try file.sync()
+            if isResting { try file.sync() }
             let inode = try file.status().inode
             return (inode, inode.byteSwapped ^ UInt64(bitPattern: try file.changeTime()))
         }
