@@ -72,6 +72,9 @@ class Document:
         target += "?" + urllib.parse.urlencode(query) if query else ""
         for kind, content in operation.get("requestBody", {}).get("content", {}).items():
             body = self.longest(content["schema"], content["example"]) if is_longest else content["example"]
+            # With the voter of the example, the pool would refuse each change of the settings.
+            if path == "/v1/pool/settings":
+                body = {key: value for key, value in body.items() if key not in ("voters", "requireSecondFactor")}
             return Request(method.upper(), target, json.dumps(body).encode(), kind)
         return Request(method.upper(), target, b"", None)
 

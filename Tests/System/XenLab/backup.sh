@@ -153,7 +153,7 @@ storage_read() {
   cat "$SHARE/read"
 }
 if wants changes && [ -n "${MEASURE:-}" ]; then
-  marked=measured home=xfs measures_changes
+  marked=measured home=xfs measures_writes
 elif wants changes; then
   for home in xfs plain; do marked=marked-$home records_changes 'kill_agent; marks 5; start_agent'; done
 fi

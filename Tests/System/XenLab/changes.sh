@@ -76,22 +76,29 @@ records_changes() {
     in_dom0 -$id "until_true 120 \"! grep -sF ovm.era.$domain. /sys/block/dm-*/dm/name\""'
 }
 
-# Domain-0 writes to the guest's device, because the guest has no program for that.
-marked_rate() {
-  at_marked "/host/scatter /dev/\$(grep -lx ovm.disk.\$(domid $marked).51712 /sys/block/dm-*/dm/name | cut -d/ -f4) ${WRITES:-10000}"
+# scatters COUNT MACHINE...: Domain-0 writes to the devices of the guests, because they have no program for that.
+scatters() {
+  local name devices=
+  for name in "${@:2}"; do devices+=" /dev/\$(grep -lx ovm.disk.\$(domid $name).51712 /sys/block/dm-*/dm/name | cut -d/ -f4)"; done
+  at_marked "/host/scatter $1 $devices"
 }
 ratio() { awk -v own="$1" -v other="$2" -v goal="$3" 'BEGIN { printf "%s / %s = %.3f (goal %s)\n", own, other, own / other, goal }'; }
-measures_changes() {
-  needs "$home: a disk with data in each piece" 'cc -O -static -o "$SHARE/scatter" scatter.c; marked_begins 800; marked_rate'
-  needs "  writes after a backup / before" '
-    before=$(marked_rate)
-    marked_reads no-base
-    after=$(marked_rate)
-    ratio $after $before ">= 0.9"'
+measures_reads() {
+  needs "$home: a disk with data in each piece" 'cc -O -static -o "$SHARE/scatter" scatter.c; marked_begins 800; scatters 2000 $marked'
+  needs "  the first backup" 'marked_reads no-base'
   needs "  MiB read / all, with 1 % changed" '
-    marked_reads changes
+    all=$(marked_result readMiB)
     marks 100 502; pool vm stop $marked --force; marked_starts
     marked_reads changes
-    ratio $(marked_result readMiB) 800 "<= 0.05"'
+    ratio $(marked_result readMiB) $all "<= 0.05"'
   needs "  the machine is deleted" marked_ends
+}
+# Both machines must run on one server. The first writes allocate the blocks.
+measures_writes() {
+  needs "$home: two equal machines" '
+    cc -O -static -o "$SHARE/scatter" scatter.c
+    marked_begins 128; marked=never marked_begins 128
+    scatters 4000 $marked never'
+  needs "  writes after a backup / without any" 'marked_reads no-base; rates=$(scatters 4000 $marked never); ratio $rates ">= 0.9"'
+  needs "  the machines are deleted" 'marked_ends; marked=never marked_ends'
 }

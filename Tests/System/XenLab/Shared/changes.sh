@@ -8,7 +8,7 @@ part_changes() {
     mkdir -p "$SHARE/target"
     pool backup target ls | grep safe || pool backup target add safe /host/target --compression off --sheet "$work/sheet$round"'
   if [ -n "${MEASURE:-}" ]; then
-    measures_changes
+    measures_reads
   else
     records_changes 'pool vm migrate $marked --to xen$(other $(place $marked)); marked_counts'
   fi
