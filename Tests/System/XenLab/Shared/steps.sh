@@ -197,7 +197,7 @@ backs_up() {
 # trace SERVER: the kernel records the first arguments of each new program until the next boot. `ps` would miss the short ones.
 trace() {
   local number fields=
-  for number in $(seq 0 31); do fields+=" +0(+$((8 * number))(+104(%di))):ustring"; done
+  for number in $(seq 0 31); do fields+=" pointer$number=+$((8 * number))(+104(%di)):x64 +0(+$((8 * number))(+104(%di))):ustring"; done
   in_dom0 "-$1" "mountpoint -q /sys/kernel/tracing || mount -t tracefs trace /sys/kernel/tracing
     cd /sys/kernel/tracing
     [ -e events/kprobes/programs ] || echo 'p:programs __x64_sys_execve $fields' >kprobe_events
@@ -209,6 +209,8 @@ trace() {
 # collect SERVER: copies its journal and the arguments of its programs to this machine.
 collect() {
   in_dom0 "-$1" "journalctl --merge --all | cat >/host/journal$1; ps axww | cat - /sys/kernel/tracing/trace >/host/programs$1 || true"
+  # A null pointer ends the arguments. The probe reads on in the memory of the caller, which no other process sees.
+  perl -0777 -pi -e 's/ pointer\d+=0x0 .*?(?= programs: |\z)/\n/gs' "$SHARE/programs$1"
 }
 keeps_secrets() {
   on_both collect
