@@ -5,7 +5,7 @@ from pathlib import Path
 
 from data_truth import ALERT, BIN, CHANGE, FREE, GOOD, HEALED, KEPT, MOMENT, OWNER, PLAN, READABLE, RECORD, Auditor
 from data_world import MIB, Moment, Pool, Refused
-from servers import NAMES, Failure, wait
+from servers import NAMES, Failure, call_host, wait
 
 STEPS = {}
 
@@ -617,14 +617,32 @@ def recorded_writes(turn):
             shutil.rmtree(pool.servers[place()].data / "run/writes")
             restart()
 
+        def repair_preserved():
+            data = pool.servers[place()].data
+            domain, = call_host(data, list={})["domains"]["_0"]
+            call_host(data, control={"_0": {"endGuest": {"domain": domain["domain"], "_1": "crash"}}})
+            wait("the crash", lambda: pool.get("vms/guest")["status"] != "Running")
+            write()
+            restart()
+
+        def change_mapped():
+            """The second write goes to a page that is dirty already."""
+            with open(path, "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+                mapped[0] ^= 1
+                pool.ovm("backup run guest")
+                mapped[1] ^= 1
+
         for piece in range(8):
             write(piece)
+        pool.ovm("vm set guest --on-crash preserve")
         pool.ovm("vm start guest")
         pool.ovm("backup run guest")
         events = [
             ("a stop", restart, "changes"), ("a killed agent", kill_agent, "changes"),
             ("a migration", lambda: pool.ovm(f"vm migrate guest --to {NAMES[(place() + 1) % 3]}"), "changes"),
             ("a write while it is off", lambda: restart(lambda: (time.sleep(0.02), write())), "other-use"),
+            ("a mapped write while it is off", lambda: restart(change_mapped), "other-use"),
+            ("a write beside a preserved domain", repair_preserved, "record-lost"),
             ("a lost journal", lose_journal, "record-lost")]
         for what, event, reading in turn.chance.sample(events, len(events)):
             write()

@@ -46,6 +46,15 @@ def wait(what, look, seconds=120):
     raise Failure(f"Waited {seconds} s for {what}.{last}")
 
 
+def call_host(data, **call):
+    """Sends a `HostCall` to the simulated host of a data directory, and returns its reply."""
+    with socket.socket(socket.AF_UNIX) as host:
+        host.settimeout(10)
+        host.connect(f"{data}/simulated.sock")
+        host.sendall(json.dumps({"id": 1, "call": call}).encode() + b"\n")
+        return json.loads(host.makefile().readline())["reply"]
+
+
 class Server:
     """A simulated host with its agent and its holder."""
 
@@ -92,12 +101,8 @@ class Server:
 
     def control(self, **action):
         """Acts on the host without the agent (`SimulatedHostControl`)."""
-        with socket.socket(socket.AF_UNIX) as host:
-            host.settimeout(10)
-            host.connect(f"{self.data}/simulated.sock")
-            host.sendall(json.dumps({"id": 1, "call": {"control": {"_0": action}}}).encode() + b"\n")
-            if refusal := json.loads(host.makefile().readline())["reply"]["controlled"].get("refusal"):
-                raise Failure(refusal)
+        if refusal := call_host(self.data, control={"_0": action})["controlled"].get("refusal"):
+            raise Failure(refusal)
 
     def journal(self):
         with open(f"{self.records}/journal.jsonl") as file:
