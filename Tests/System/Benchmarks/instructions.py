@@ -8,13 +8,16 @@ release build. --write stores the counts in that file instead. --profiles keeps 
 
 The pool has one server, because callgrind is so slow that three would hold elections. A count has all threads, but not the kernel.
 """
-import argparse, http.client, json, os, pathlib, re, shutil, socket, ssl, statistics, subprocess, sys, tempfile, time
+import argparse, http.client, json, os, pathlib, re, shutil, socket, ssl, subprocess, sys, tempfile, time
 
 from bench import wait
 
 COUNTS = pathlib.Path(__file__).with_name("instructions.json")
 ALLOWED_PERCENT = 10
-MACHINES, ROUNDS, REPEATS, IDLE_SECONDS = 300, 5, 20, 10
+MACHINES, WARM_UPS, IDLE_SECONDS = 300, 20, 10
+# A count must span many rounds of the agent's timers. So the cheap operations are repeated more often.
+USUAL_REPEATS = MACHINES - WARM_UPS
+REPEATS = {"read a tag": 900, "read a machine": 600, "list the machines": 60, "start and stop a machine": 40}
 # Otherwise each process would have other collisions in its hash tables.
 ENVIRONMENT = os.environ | {"SWIFT_DETERMINISTIC_HASHING": "1"}
 
@@ -97,8 +100,8 @@ def operations(agent):
     rule = {"kind": "anti-affinity", "strength": "soft"}
     return {
         "write a tag": lambda number: agent.send("PUT", f"/v1/vms/m{number}/tags/role", "web"),
-        "read a tag": lambda number: agent.send("GET", f"/v1/vms/m{number}/tags/role"),
-        "read a machine": lambda number: agent.send("GET", f"/v1/vms/m{number}"),
+        "read a tag": lambda number: agent.send("GET", f"/v1/vms/m{number % MACHINES}/tags/role"),
+        "read a machine": lambda number: agent.send("GET", f"/v1/vms/m{number % MACHINES}"),
         "change a machine": lambda number: agent.send("PATCH", f"/v1/vms/m{number}", {"description": "a" * 200}),
         "list the machines": lambda _: agent.send("GET", "/v1/vms"),
         "read the pool": lambda _: agent.send("GET", "/v1/pool"),
@@ -125,18 +128,17 @@ def count_operations(agent):
     agent.connection.close()
     counts = {}
     for name, operation in operations(agent).items():
-        found = []
-        for first in range(0, ROUNDS * REPEATS, REPEATS):
-            instructions, seconds = agent.count(name, lambda: [operation(first + turn) for turn in range(REPEATS)])
-            found.append((instructions - idle * seconds) / REPEATS)
-        # The first round fills caches, and another one can meet a rare duty.
-        counts[name] = round(statistics.median(found))
+        for number in range(WARM_UPS):
+            operation(number)
+        repeats = REPEATS.get(name, USUAL_REPEATS)
+        instructions, seconds = agent.count(name, lambda: [operation(WARM_UPS + turn) for turn in range(repeats)])
+        counts[name] = round((instructions - idle * seconds) / repeats)
     return counts
 
 
 def count_simulation(program, folder):
     profile = folder / "simulate a pool.callgrind"
-    command = callgrind(profile, program, "simulate", "--seed", "1", "--servers", "3", "--seconds", "30")
+    command = callgrind(profile, program, "simulate", "--seed", "1", "--servers", "3", "--seconds", "5")
     subprocess.run(command, env=ENVIRONMENT, check=True, stdout=subprocess.DEVNULL)
     return {"simulate a pool": total(profile)}
 

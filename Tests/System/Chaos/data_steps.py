@@ -1,5 +1,5 @@
 """The operations and disasters of data.py. Each step leaves a working pool, so that any step can follow. An audit follows each."""
-import contextlib, itertools, mmap, os, shutil, signal, threading, time
+import contextlib, itertools, mmap, os, shutil, signal, tempfile, threading, time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -588,7 +588,8 @@ def dead_server(turn):
 def recorded_writes(turn):
     """The guest writes before and after each event. The backup must have both writes, and must tell why it reads more."""
     with contextlib.closing(Pool(turn.site, "trio", servers=3)) as pool:
-        pool.add_repository(pool.folder / "main")
+        # The pool's folder is on tmpfs, where a mapped write leaves no trace.
+        pool.add_repository(Path(tempfile.mkdtemp(dir=turn.site.logs)) / "main")
         pool.add_target(turn.site.new_target())
         pool.ovm("vm create guest --memory 64M --disk 32M")
         path, = pool.paths("guest").values()
