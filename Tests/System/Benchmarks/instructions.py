@@ -14,7 +14,7 @@ from bench import wait
 
 COUNTS = pathlib.Path(__file__).with_name("instructions.json")
 ALLOWED_PERCENT = 10
-MACHINES, WARM_UPS, IDLE_SECONDS = 300, 20, 10
+MACHINES, WARM_UPS, IDLE_SECONDS = 300, 20, 6
 # A count must span many rounds of the agent's timers. So the cheap operations are repeated more often.
 USUAL_REPEATS = MACHINES - WARM_UPS
 REPEATS = {"read a tag": 900, "read a machine": 600, "list the machines": 60, "start and stop a machine": 40}
@@ -123,16 +123,16 @@ def count_operations(agent):
     for number in range(MACHINES):
         create(agent, f"m{number}")
     agent.tell("instrumentation", "on")
-    # The timers of the agent work by the clock, so a slow computer would get higher counts.
-    idle = min(instructions / seconds for instructions, seconds in (agent.count("idle", lambda: time.sleep(IDLE_SECONDS)) for _ in range(2)))
-    agent.connection.close()
     counts = {}
     for name, operation in operations(agent).items():
         for number in range(WARM_UPS):
             operation(number)
         repeats = REPEATS.get(name, USUAL_REPEATS)
         instructions, seconds = agent.count(name, lambda: [operation(WARM_UPS + turn) for turn in range(repeats)])
-        counts[name] = round((instructions - idle * seconds) / repeats)
+        # The timers of the agent work by the clock, so a slow computer would get higher counts. Their work grows with the state.
+        idle, rest = agent.count("idle", lambda: time.sleep(IDLE_SECONDS))
+        agent.connection.close()
+        counts[name] = round((instructions - idle / rest * seconds) / repeats)
     return counts
 
 
