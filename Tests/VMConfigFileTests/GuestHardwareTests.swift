@@ -57,10 +57,23 @@ struct GuestHardwareTests {
 
         #expect(
             windows.settings.others.map { "\($0.key)=\($0.value.flatText)" }
-                == ["usbdevice=tablet", "viridian=1", "localtime=1", "vga=stdvga", "videoram=16"])
+                == ["usbdevice=tablet", "viridian=defaults,reference_tsc,synic,stimer", "localtime=1", "vga=stdvga", "videoram=16"])
         #expect(windows.settings.interfaces.map(\.model) == ["e1000", "e1000e", nil])
         #expect(windows.settings.hostSettings.isEmpty && windows.warnings.isEmpty && linux.text.contains("# the shop\n"))
         #expect(linux.settings.buildsSameDomain(as: try read(text).settings) && linux.settings.system == .linux)
+    }
+
+    @Test(
+        "Windows gets the timers of Hyper-V, unless its list of features excludes them",
+        arguments: [
+            ("1", "defaults,reference_tsc,synic,stimer"), ("['all']", "all"),
+            ("['hcall_ipi', '!stimer']", "hcall_ipi,!stimer,defaults,reference_tsc,synic"),
+        ])
+    func enlightenments(given: String, expected: String) throws {
+        let windows = try edited(Self.head + "viridian = \(given)\n") { $0.use(GuestSystem.windows) }
+
+        #expect(windows.settings.others.first { $0.key == "viridian" }?.value.flatText == expected)
+        #expect(try edited(windows.text) { $0.use(GuestSystem.windows) }.text == windows.text)
     }
 
     @Test("an interface that is added to a Windows machine gets its card")

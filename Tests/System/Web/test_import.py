@@ -155,7 +155,7 @@ def test_the_hardware_of_a_machine(tab, pool):
     page.get_by_role("button", name="Save").click()
     expect(page.locator(".overview")).to_contain_text("UEFI")
     page.get_by_role("tab", name="Configuration").click()
-    expect(page.get_by_label("vm.cfg")).to_contain_text("viridian = 1")
+    expect(page.get_by_label("vm.cfg")).to_contain_text("stimer")
     screen.check()
     page.close()
     pool.run("vm", "delete", "win11")

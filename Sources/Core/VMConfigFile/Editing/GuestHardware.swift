@@ -57,12 +57,19 @@ extension DomainSettings {
     private static let firmwareNames = ["uefi", "ovmf", "seabios", "rombios"]
     /// Windows has its own driver for this card. Xen's default is a card with 100 Mbit/s.
     private static let windowsCard = "e1000"
+    /// The features of XCP-ng's templates for Windows. `defaults` is the same in libxl 4.17 and 4.20, and lacks the other three.
+    private static let windowsEnlightenments = ["defaults", "reference_tsc", "synic", "stimer"]
     /// Enough for 2560 by 1600 pixels.
     private static let windowsVideoMebibytes = 16
 
     private mutating func addWindowsHardware() {
-        // Without the Hyper-V interface, Windows stops with error 0x101 when a virtual CPU has to wait. A list of features stays.
-        if case .list? = self[other: "viridian"] {} else { self[other: "viridian"] = .number(1) }
+        // Without the Hyper-V interface, Windows stops with error 0x101 when a virtual CPU has to wait.
+        var features: [SettingValue] = []
+        if case .list(let chosen)? = self[other: "viridian"] { features = chosen }
+        for name in Self.windowsEnlightenments where !features.contains(where: { ["all", name, "!\(name)"].contains($0.flatText) }) {
+            features.append(.text(name))
+        }
+        self[other: "viridian"] = .list(features)
         self[other: "localtime"] = .number(1)
         self[other: "stdvga"] = nil
         self[other: "vga"] = .text("stdvga")
