@@ -26,6 +26,8 @@ struct DiskMoveTests {
         let first = try disk()
         try FileHandle(forWritingTo: URL(filePath: first.path)).write(contentsOf: Data("ledger".utf8))
         let content = FileManager.default.contents(atPath: first.path)
+        let shown = try ovm("vm show shop")
+        let generationID = try #require(shown.firstMatch(of: #/generation ID +(\S+)/#)).output.1
 
         try ovm("disk move shop-disk1 --to fast")
         let second = try disk()
@@ -35,6 +37,7 @@ struct DiskMoveTests {
         try ovm("vm stop shop --force")
         try ovm("disk move shop-disk1 --to \(first.repository)")
 
+        #expect(try ovm("vm show shop").contains(generationID))
         #expect(try disk().path == first.path && FileManager.default.contents(atPath: first.path) == content)
         try ovm("vm start shop")
         try ovm("storage check")

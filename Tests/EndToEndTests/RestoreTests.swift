@@ -205,7 +205,10 @@ struct RestoreTests {
         try ovm("vm disk detach web xvdc")
         #expect(try ovm.run("backup restore \(backup) --in-place").status == 1)
         try ovm("vm stop web --force")
+        let shown = try ovm("vm show web")
+        let generationID = try #require(shown.firstMatch(of: #/generation ID +(\S+)/#)).output.1
         try ovm("backup restore \(backup) --in-place")
+        #expect(try !ovm("vm show web").contains(generationID))
         #expect(try ovm.disks(of: "web") == saved && ovm.identity(of: "web") == identity)
 
         try ovm("disk clone web-restored-disk2 loose")

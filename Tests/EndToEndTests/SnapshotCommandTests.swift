@@ -67,6 +67,39 @@ struct SnapshotCommandTests {
         try output("disk delete later")
     }
 
+    @Test("the generation ID is new whenever the disks may be older or copied, and stays otherwise")
+    func renewsGenerationID() throws {
+        var known: [String] = []
+        func expect(new isNew: Bool, of name: String = "dc", after lines: String...) throws {
+            for line in lines { try output(line) }
+            let shown = try output("vm show \(name)")
+            let id = String(try #require(shown.firstMatch(of: #/generation ID +(\S+)/#)).output.1)
+            #expect(isNew ? !known.contains(id) : known.last == id, "\(lines)")
+            known.append(id)
+        }
+
+        try expect(new: true, after: "vm create dc --memory 64M --disk 2M --os windows --start")
+        #expect(try ovm("vm set dc --new-generation-id").status == 1)
+        try expect(new: false, after: "snapshot create dc warm --memory", "vm reboot dc --force", "vm stop dc --force")
+        #expect(try ovm("snapshot rollback dc warm").errors.contains("`ovm vm stop dc --force`"))
+        try expect(new: true, after: "vm stop dc --force")
+        try expect(new: true, after: "snapshot rollback dc warm --no-memory")
+        try expect(new: false, after: "disk create dc-data --size 2M", "vm disk attach dc dc-data")
+        try output("vm show dc --config").write(toFile: "\(scene.folder)/old.cfg", atomically: false, encoding: .utf8)
+        try expect(new: false, after: "disk clone dc-disk1 dc-copy", "vm disk detach dc xvda")
+        try expect(new: true, after: "vm disk attach dc dc-copy")
+        let document = try JSONSerialization.jsonObject(with: Data(try output("vm show dc -o json").utf8)) as? [String: Any]
+        let version = try #require(document?["configurationVersion"] as? String)
+        try expect(new: true, after: "vm edit dc -f \(scene.folder)/old.cfg --based-on \(version)")
+        try expect(new: true, after: "vm set dc --new-generation-id")
+        try expect(new: true, of: "dc2", after: "snapshot clone dc warm dc2")
+        for line in [
+            "vm disk detach dc xvdb", "vm delete dc --disks", "vm delete dc2 --disks", "disk delete dc-copy", "disk delete dc-data",
+        ] {
+            try output(line)
+        }
+    }
+
     @Test("a snapshot with memory leaves the machine running, and the guest resumes from it after a rollback")
     func restoresMemory() throws {
         try output("vm create cache --memory 64M --disk 2M --start")

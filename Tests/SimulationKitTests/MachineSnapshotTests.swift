@@ -77,6 +77,11 @@ import Testing
         }
 
         #expect(scene.currentReport.counts.resumes == 3 && scene.currentReport.counts.rollbacks == 2)
+        #expect(scene.generations.firstDomains.count == 3)
+        var stale = try #require(scene.generations.firstDomains.values.min { $0.ownership.epoch < $1.ownership.epoch })
+        stale.requirements = try scene.machine("web").requirements
+        let violation = scene.generations.began(stale)
+        #expect(violation != nil)
     }
 
     @Test("the checks find a guest that stays held, and disks of different moments")

@@ -50,6 +50,7 @@ struct NextStartRoundTripTests {
         (parts.machines, parts.nextMachine) = ([VirtualMachine(id: VirtualMachineID(1), definition, preferredServers: [])], 2)
         parts.machines[0].keptName = VirtualMachineName("old")
         parts.machines[0].bootedAt = PoolTime(milliseconds: 7)
+        parts.machines[0].generationID = UniqueIdentifier(high: 81, low: 82)
         parts.machines[0].nextStart = NextStart(configuration: "b", requirements: needs, epoch: PlacementEpoch(2))
         parts.machines[0].nextStart?.administrators = [AccountID(1)]
         var later = needs

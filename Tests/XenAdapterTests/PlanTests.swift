@@ -18,6 +18,22 @@ struct PlanTests {
         #expect(printed["c_info"]["name"].text == "web01")
     }
 
+    @Test(
+        "libxl receives the pool's generation ID, unless the configuration wants none",
+        arguments: [("", true), ("ms_vm_genid = 'generate'", true), ("ms_vm_genid = 'none'", false)])
+    func passesGenerationID(line: String, isPassed: Bool) throws {
+        let plain = try Scene.specification("name = 't'; type = 'hvm'; memory = 64\n\(line)", type: .hvm)
+        let specification = DomainSpecification(
+            ownership: plain.ownership, name: plain.name, uuid: plain.uuid,
+            generationID: UniqueIdentifier("01020304-0506-0708-090a-0b0c0d0e0f10"), configuration: plain.configuration,
+            requirements: plain.requirements)
+
+        let printed = try Scene.libxl(XenDomainPlan(specification))["b_info"]["type.hvm"]["ms_vm_genid"]
+
+        let bytes: [Int] = (0..<16).compactMap { printed[$0].number }
+        #expect(bytes == (isPassed ? Array(1...16) : []))
+    }
+
     @Test("libxl receives the owner and stores it with the new domain")
     func marksOwner() throws {
         let printed = try Scene.libxl(Scene.plan(""), ownership: Scene.ownership)

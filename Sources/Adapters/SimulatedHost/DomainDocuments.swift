@@ -161,6 +161,7 @@ struct SpecificationDocument: Codable, Sendable {
     let ownership: OwnershipDocument
     let name: String
     let uuid: String
+    let generationID: String?
     let type: String
     /// In MiB.
     let memory: Int
@@ -185,6 +186,7 @@ struct SpecificationDocument: Codable, Sendable {
         ownership = OwnershipDocument(specification.ownership)
         name = specification.name.text
         uuid = specification.uuid.description
+        generationID = specification.generationID?.description
         type = requirements.domainType.rawValue
         memory = requirements.memory.count
         virtualCPUs = requirements.virtualCPUs
@@ -214,8 +216,8 @@ struct SpecificationDocument: Codable, Sendable {
             }, disks: diskPaths.map { MachineDisk($0) }, newImageSize: Mebibytes(newImageSize), maximumMemory: Mebibytes(maximumMemory),
             maximumVirtualCPUs: maximumVirtualCPUs)
         return DomainSpecification(
-            ownership: try ownership.ownership(), name: name, uuid: uuid, configuration: devices ?? "", requirements: requirements,
-            savedState: try savedState?.savedState())
+            ownership: try ownership.ownership(), name: name, uuid: uuid, generationID: generationID.flatMap { UniqueIdentifier($0) },
+            configuration: devices ?? "", requirements: requirements, savedState: try savedState?.savedState())
     }
 }
 

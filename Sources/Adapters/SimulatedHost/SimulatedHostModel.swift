@@ -57,6 +57,9 @@ package struct SimulatedHostModel: Sendable {
     /// All domains except Domain-0, sorted by number.
     package var domainReports: [DomainReport] { domains.keys.sorted().compactMap { domains[$0]?.report } }
 
+    /// The values with which a domain was built. Nil for an unmanaged domain.
+    package func specification(ofDomain number: UInt32) -> DomainSpecification? { domains[number]?.specification }
+
     /// The host's resources. Unmanaged domains count as reserved memory.
     package var facts: ServerFacts {
         let foreign = domains.values.filter { $0.ownership == nil }.reduce(0) { $0 + $1.memory.count }

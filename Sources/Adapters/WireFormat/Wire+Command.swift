@@ -283,6 +283,7 @@ extension WireChangeMachine {
         addedRules = change.addedRules.map { WireField.text($0) }
         removedRules = change.removedRules.map { WireField.text($0) }
         isForced = change.isForced
+        renewsGenerationID = change.renewsGenerationID
         if let wish = change.protection { protection = wish.rawValue }
         if let isOn = change.autostart.isOn { autostart = isOn }
         if let order = change.autostart.order { startOrder = Int64(order) }
@@ -309,6 +310,7 @@ extension WireChangeMachine {
                 delay: hasStartDelaySeconds ? .seconds(try WireField.amount(startDelaySeconds, "change.start_delay_seconds")) : nil),
             configuration: hasConfiguration ? try configuration.model() : nil,
             protection: hasProtection ? try WireField.choice(protection, "change.protection") as ProtectionWish : nil)
+        change.renewsGenerationID = renewsGenerationID
         switch nextStart {
         case .savedConfiguration(let saved): change.nextStart = .save(try saved.model())
         case .savedWithDevices(let saved): change.nextStart = .saveWithDevices(try saved.model())

@@ -21,6 +21,7 @@ extension WireMachineState {
         phase = WireMachinePhase(machine.phase)
         cause = WireMessage(machine.cause)
         epoch = machine.epoch.number
+        if machine.generationID != machine.uuid { generationID = WireUuid(machine.generationID) }
         if let last = machine.lastServer { lastServer = last.number }
         if let account = machine.owner { owner = account.number }
         if let shared = machine.group { group = shared.number }
@@ -66,6 +67,7 @@ extension WireMachineState {
         machine.phase = try phase.model()
         machine.cause = try cause.model()
         machine.epoch = PlacementEpoch(epoch)
+        if hasGenerationID { machine.generationID = generationID.model }
         if hasLastServer { machine.lastServer = try WireField.server(lastServer, "machine.last_server") }
         if hasKeptName { machine.keptName = try WireField.machineName(keptName, "machine.kept_name") }
         if hasOwner { machine.owner = AccountID(owner) }

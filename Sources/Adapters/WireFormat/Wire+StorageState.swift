@@ -103,6 +103,7 @@ extension WireVolumeState {
         isRaw = volume.isRaw
         fileBytes = volume.fileBytes
         if let machine = volume.madeWith { madeWith = machine.number }
+        wasMadeEmpty = volume.wasMadeEmpty
         if let use = volume.formerUse {
             formerUse.machine = use.machine.number
             formerUse.name = use.name.text
@@ -123,6 +124,7 @@ extension WireVolumeState {
         (volume.createdAt, volume.madeWith) = (PoolTime(milliseconds: createdAt), hasMadeWith ? VirtualMachineID(madeWith) : nil)
         volume.wasReady = wasReady
         volume.isRaw = isRaw
+        volume.wasMadeEmpty = wasMadeEmpty
         volume.fileBytes = fileBytes
         if hasFormerUse {
             guard let machine = VirtualMachineName(formerUse.name) else { throw .outOfRange("volume.former_use.name") }

@@ -1,4 +1,4 @@
-/* The hypercalls of the lease holder, through Xen's libxenctrl. They need neither xenstored nor a lock of libxl.
+/* Hypercalls, mostly of the lease holder, through Xen's libxenctrl. They need neither xenstored nor a lock of libxl.
  *
  * The library is loaded at run time, by the name that belongs to these headers. The wrappers decide nothing.
  */
@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #define __XEN_TOOLS__ 1
 #include <xenctrl.h>
@@ -54,6 +55,30 @@ static inline int ovm_xenctrl_watchdog(const ovm_xenctrl *_Nonnull xen, uint32_t
 }
 static inline int ovm_xenctrl_pause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->pause(xen->handle, domain); }
 static inline int ovm_xenctrl_unpause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->unpause(xen->handle, domain); }
+
+/* Writes two words to the place that the guest has named for its generation ID. A guest without a place within one page gets nothing. */
+static inline bool ovm_write_generation_id(const char *_Nonnull name, uint32_t domain, const uint64_t *_Nonnull words) {
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return false;
+    __typeof__(xc_hvm_param_get) *get_parameter = dlsym(library, "xc_hvm_param_get");
+    __typeof__(xc_interface_close) *close_interface = dlsym(library, "xc_interface_close");
+    void *(*map)(xc_interface *, uint32_t, int, int, unsigned long) = dlsym(library, "xc_map_foreign_range");
+    ovm_xenctrl xen = {0};
+    if (!get_parameter || !close_interface || !map || !ovm_xenctrl_open(&xen, name)) return false;
+    const size_t size = 2 * sizeof *words;
+    uint64_t address = 0;
+    bool is_done = get_parameter(xen.handle, domain, HVM_PARAM_VM_GENERATION_ID_ADDR, &address) == 0;
+    if (is_done && address != 0 && address % XC_PAGE_SIZE + size <= XC_PAGE_SIZE) {
+        char *page = map(xen.handle, domain, XC_PAGE_SIZE, PROT_READ | PROT_WRITE, address / XC_PAGE_SIZE);
+        is_done = page != NULL;
+        if (is_done) {
+            memcpy(page + address % XC_PAGE_SIZE, words, size);
+            munmap(page, XC_PAGE_SIZE);
+        }
+    }
+    close_interface(xen.handle);
+    return is_done;
+}
 
 enum { ovm_domains_of_list = 64 };
 

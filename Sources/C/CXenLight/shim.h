@@ -73,7 +73,7 @@ static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_conf
     X(libxl_get_cpu_topology) X(libxl_cputopology_list_free) X(libxl_get_free_memory) \
     X(libxl_domain_config_init) X(libxl_domain_config_dispose) X(libxl_domain_config_to_json) X(libxl_domain_build_info_init_type) \
     X(libxl_device_disk_init) X(libxl_device_nic_init) X(libxl_device_vfb_init) X(libxl_device_vkb_init) \
-    X(libxl_defbool_set) X(libxl_cpuid_parse_config) X(libxl_cpuid_parse_config_xend) X(libxl_ms_vm_genid_generate) \
+    X(libxl_defbool_set) X(libxl_cpuid_parse_config) X(libxl_cpuid_parse_config_xend) \
     X(libxl_domain_need_memory) X(libxl_domain_create_new) X(libxl_domain_unpause) X(libxl_domain_pause) \
     X(libxl_domain_shutdown) X(libxl_domain_reboot) X(libxl_send_trigger) X(libxl_domain_destroy) \
     X(libxl_set_memory_target) X(libxl_set_vcpuonline) X(libxl_domain_core_dump) \

@@ -110,7 +110,8 @@ extension VirtualMachine {
             guard !leftovers.contains(where: { $0.server == agent.server }) else { return .wait }
             let specification = DomainSpecification(
                 ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: migration.epoch), name: domainName, uuid: uuid,
-                configuration: configuration, requirements: requirements, allowedDiskPaths: agent.allowedDiskPaths)
+                generationID: generationID, configuration: configuration, requirements: requirements,
+                allowedDiskPaths: agent.allowedDiskPaths)
             return .perform(.receiveDomain(specification, transfer(migration, with: source)))
         }
         guard attempt.result != nil else {

@@ -82,7 +82,7 @@ extension VirtualMachine {
     func specification(_ agent: AgentView) -> DomainSpecification {
         DomainSpecification(
             ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: domainName, uuid: uuid,
-            configuration: configuration,
+            generationID: generationID, configuration: configuration,
             requirements: requirements,
             savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: domainName, pool: agent.pool) },
             allowedDiskPaths: agent.allowedDiskPaths)

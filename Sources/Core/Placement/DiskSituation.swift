@@ -48,7 +48,7 @@ package struct DiskSituation: Hashable, Sendable {
     private func isOnNeededRoot(_ path: String) -> Bool { neededRoots.contains { StoragePath.isAt(path, orBelow: $0) } }
 
     /// Whether two servers have the same disk at a path, as far as they report it.
-    func isSame(_ path: String, on one: ServerFacts?, and other: ServerFacts?) -> Bool {
+    package func isSame(_ path: String, on one: ServerFacts?, and other: ServerFacts?) -> Bool {
         switch (storage(of: path, on: one), storage(of: path, on: other)) {
         // One of them may not have mounted the storage yet.
         case (.network?, .identified?), (.identified?, .network?): isOnNeededRoot(path)

@@ -63,6 +63,7 @@ package struct DomainSpecification: Hashable, Sendable {
     package let ownership: DomainOwnership
     package let name: VirtualMachineName
     package let uuid: UniqueIdentifier
+    package let generationID: UniqueIdentifier?
     /// The vm.cfg text as the pool stores it. `requirements` overrides its memory and virtual CPUs.
     package var configuration: String
     package var requirements: MachineRequirements
@@ -76,12 +77,13 @@ package struct DomainSpecification: Hashable, Sendable {
     package func outdates(_ epoch: PlacementEpoch) -> Bool { epoch < ownership.epoch && epoch != savedState?.epoch }
 
     package init(
-        ownership: DomainOwnership, name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String,
-        requirements: MachineRequirements, savedState: SavedStateLocation? = nil, allowedDiskPaths: [String] = []
+        ownership: DomainOwnership, name: VirtualMachineName, uuid: UniqueIdentifier, generationID: UniqueIdentifier? = nil,
+        configuration: String, requirements: MachineRequirements, savedState: SavedStateLocation? = nil, allowedDiskPaths: [String] = []
     ) {
         self.ownership = ownership
         self.name = name
         self.uuid = uuid
+        self.generationID = generationID
         self.configuration = configuration
         self.requirements = requirements
         self.savedState = savedState

@@ -230,6 +230,7 @@ package struct MachineChange: Hashable, Sendable {
     package let removedRules: [RuleReference]
     /// Whether a running machine may lose more than half of its memory.
     package let isForced: Bool
+    package var renewsGenerationID = false
     package let autostart: AutostartChange
     package var configuration: ConfigurationChange?
     package let protection: ProtectionWish?

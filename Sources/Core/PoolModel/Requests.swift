@@ -122,6 +122,7 @@ extension PoolCommand {
         case .backup(.putTarget(let target, _)) where target.access.source != nil: StorageSource.format
         case .repository(_, .source), .repository(_, .lock), .repository(_, .unlock): StorageSource.format
         case .changeSettings(let change) where change.address != nil || change.addressName != nil: PoolAddress.format
+        case .machine(_, .change(let change)) where change.renewsGenerationID: PoolLimits.generationIDFormat
         case .changeSettings(let change) where change.requiresSecondFactor != nil: SecondFactor.format
         case .machine(_, .change(let change)) where change.nextStart != nil: NextStart.format
         case .createMachine(let definition) where definition.volumes.contains(where: \.isImportedCD): 5

@@ -5,6 +5,8 @@ package struct VirtualMachine: Hashable, Sendable {
     /// The name that its domains and its saved state keep after a rename. Nil while the machine is off.
     package var keptName: VirtualMachineName?
     package let uuid: UniqueIdentifier
+    /// Microsoft's VM generation ID, which an hvm guest reads. It changes when the disks may have gone back in time (`GenerationIDs`).
+    package var generationID: UniqueIdentifier
     package var configuration: String
     /// The name in the configuration if it differs from `name`.
     package private(set) var configuredName: String?
@@ -56,6 +58,7 @@ package struct VirtualMachine: Hashable, Sendable {
         self.id = id
         name = definition.name
         uuid = definition.uuid
+        generationID = definition.uuid
         configuration = definition.configuration
         configuredName = definition.configuredName
         requirements = definition.requirements

@@ -24,6 +24,7 @@ extension PoolState {
         if let answered = ledger.answeredRequest(entry, serverTable) { return AppliedOutcome(outcome: answered) }
         let outcome = ledger.answeredKey(entry, at: poolTime) ?? perform(entry)
         ReleasedDisk.follow(&self)
+        GenerationIDs.followGains(&self)
         WriteRecords.followOpenings(&self)
         ledger.keep(outcome, of: entry, serverTable, at: poolTime)
         return AppliedOutcome(outcome: outcome)
@@ -42,6 +43,7 @@ extension PoolState {
             keeper?.follow(&self)
             RestoreSteps.follow(&self)
             WriteRecords.follow(entry.command, &self)
+            GenerationIDs.follow(entry.command, &self)
             BackupCommands.follow(entry.command, &self)
             RunReports.follow(&self)
             DiskMover.followMigrations(&self)

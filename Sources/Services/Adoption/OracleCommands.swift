@@ -36,6 +36,9 @@ struct OracleCommands: Sendable {
             let cause = obstacle.shown.sentence ?? ""
             notes.append("\(machine.name) had high availability. It gets the protection `auto`, because `on` is not possible now. \(cause)")
         }
+        if read.configuration.settings.mayRunWindows {
+            notes.append("If \(machine.name) runs Windows, give it the timers of Hyper-V: `ovm vm set \(machine.name) --os windows`.")
+        }
         if machine.isPublic {
             let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
             notes.append("This virtual machine was public in Oracle VM, but is not public in this pool. \(advice)")

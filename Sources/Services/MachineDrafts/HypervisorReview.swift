@@ -84,6 +84,7 @@ extension HypervisorReview {
             (document.firmware, document.os) = (configuration.settings.firmware?.rawValue, configuration.settings.system?.rawValue)
             (document.asksForDisplay, document.bootOrder) = (configuration.settings.asksForDisplay, configuration.settings.boot)
             document.description = configuration.settings.oracle.summary.flatMap { $0.isEmpty ? nil : $0 }
+            document.generationID = configuration.settings.hasGenerationID ? machine.generationID.description : nil
             document.nextStart = NextStartDocument(machine)
             document.nextStart?.obstacle = state.obstacleToNextStart(of: machine)?.shown.sentence
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.

@@ -130,6 +130,7 @@ extension PoolSimulation {
             snapshots.guestBegan(ownership.machine)
             if let sentence = checks.began(ownership, server.id, domain.number) { violated(sentence) }
             if let sentence = checks.volumeMissing(toRun: ownership.machine, storage) { violated(sentence) }
+            if let sentence = generations.began(server.host.specification(ofDomain: domain.number)) { violated(sentence) }
         case .dumped:
             report.counts.dumps += 1
             if let sentence = checks.dumped(ownership, server.id) { violated(sentence) }

@@ -116,6 +116,7 @@ final class SimulatedSnapshots {
             guard let snapshot = state.snapshots[id], let machine = state.machines[snapshot.machine] else { continue }
             if let rollback = before.work?.rollback {
                 pool.report.counts.rollbacks += 1
+                noteCopies(rollback.disks.map(\.volume))
                 pool.checks.disks[machine.uuid] = rollback.requirements.disks
                 if machine.requirements != rollback.requirements { pool.violated("Rollback \(id) has not changed \(machine.name).") }
                 continue
@@ -124,7 +125,12 @@ final class SimulatedSnapshots {
             let found = Set(snapshot.volumes.map { state.volumes[$0].flatMap { shown[state.path(of: $0)] } })
             if found.count != 1 || found.contains(nil) { pool.violated("Snapshot \(id) of \(machine.name) does not show one moment.") }
         }
+        for job in state.restores.jobs { noteCopies(job.volumes) }
         if let sentence = inconsistency { pool.violated(sentence) }
+    }
+
+    private func noteCopies(_ volumes: [VolumeID]) {
+        if state.formatVersion >= PoolLimits.generationIDFormat { pool.generations.noteCopies(volumes, state) }
     }
 
     private var inconsistency: String? {

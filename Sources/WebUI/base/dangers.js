@@ -76,6 +76,10 @@ export const ACTIONS = table({
     word: "Roll back", noun: "to snapshot", icon: "history", danger: DESTRUCTIVE,
     warning: "The machine must be off. It gets the disks and the configuration of the snapshot. A new snapshot keeps its present state.",
   },
+  "renew-generation": {
+    word: "Renew", noun: "the generation ID of", danger: DESTRUCTIVE,
+    warning: "Do this if the disks were set back without the pool. A domain controller then fetches its data from another one.",
+  },
   "delete-snapshot": deletion("snapshot", "You cannot roll back to it afterwards. The machine and its other snapshots do not change."),
   "delete-template": deletion("template", "The template is deleted together with its disks."),
   "delete-backup": deletion("backup", "Nobody can restore it afterwards."),

@@ -3,6 +3,7 @@ import { html, useState } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
+import { Confirmation } from "../components/confirmation.js";
 import { CRASH_ACTIONS, FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { bootWords } from "../components/setting-fields.js";
@@ -107,6 +108,8 @@ function Text({ machine, detail, canAct }) {
 /** @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props */
 export function Configuration({ machine, detail, canAct }) {
   const { requirements } = machine;
+  const [isRenewing, setRenewing] = useState(false);
+  const renew = () => request("PATCH", `/vms/${part(machine.name)}`, { body: { newGenerationID: true } });
   const edit = html`<a class="button small" href=${`/ui/vms/${part(machine.name)}/edit?field=memoryMiB`}>Change</a>`;
   return html`
     <div class="columns wide-first">
@@ -123,8 +126,15 @@ export function Configuration({ machine, detail, canAct }) {
             ["After a crash", CRASH_ACTIONS[requirements.onCrash]],
             ["After its watchdog fires", requirements.onWatchdog && CRASH_ACTIONS[requirements.onWatchdog]],
             ["UUID", html`<code>${machine.uuid}</code>`],
+            ["Generation ID", detail?.generationID && html`<code>${detail.generationID}</code>`],
           ]}
         />
+        ${canAct && detail?.generationID && machine.status === "PoweredOff" && html`
+          <${Button} kind="small" onClick=${() => setRenewing(true)}>Renew the generation ID<//>
+        `}
+        ${isRenewing && html`
+          <${Confirmation} action="renew-generation" names=${[machine.name]} onSubmit=${renew} onClose=${() => setRenewing(false)} />
+        `}
       <//>
     </div>
   `;

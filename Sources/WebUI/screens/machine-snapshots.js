@@ -69,7 +69,10 @@ function SnapshotDialog({ shown, machine, snapshot, onTask, onClose }) {
         <${Missing} snapshot=${snapshot} />
         <${Field} label="Delete the new snapshot automatically" name="lifetime" options=${LIFETIMES} />
         ${snapshot.memoryMiB && html`
-          <${Check} name="memory" checked label="Restore the memory" help="The machine is then suspended, and you can resume it." />
+          <${Check}
+            name="memory" checked label="Restore the memory"
+            help="The machine is then suspended, and you can resume it. Do not choose this for a domain controller."
+          />
         `}
       <//>
     `;

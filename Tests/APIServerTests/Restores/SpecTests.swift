@@ -33,7 +33,7 @@ struct SpecTests {
     /// The pool finds these by itself. `nextStart` becomes a part of the vm.cfg, which has `configuredName` and `requirements` too.
     private static let facts = """
         id configuration configuredName requirements nextStart bootedAt phase cause lastServer ports portsChangedAt awaitedStart lastCrash \
-        keptName leftovers migratedAt epoch tagDigest createdAt changedAt
+        generationID keptName leftovers migratedAt epoch tagDigest createdAt changedAt
         """
     private static let root = Caller.server(ServerID(1))
 

@@ -47,8 +47,8 @@ package struct HardwarePlan: Hashable, Sendable {
     package var usbDevices: [String]
     package var diskBus: DiskBus?
     package var sound: String?
-    /// Whether the domain gets a new identifier at each start (`ms_vm_genid=generate`).
-    package var makesGenerationID: Bool
+    /// It comes from the pool, and not from the configuration.
+    var generationID: GenerationID?
     /// The size of the address range for devices below 4 GiB, in MiB.
     package var deviceHole: Int?
 
@@ -72,7 +72,7 @@ package struct HardwarePlan: Hashable, Sendable {
         usbDevices = keys.texts("usbdevice")
         diskBus = keys.choice("hdtype", of: DiskBus.self)
         sound = keys.text("soundhw")
-        makesGenerationID = keys.text("ms_vm_genid") == "generate"
+        if let word = keys.text("ms_vm_genid"), word != "generate", word != "none" { keys.warnShape("ms_vm_genid", "generate or none") }
         deviceHole = keys.number("mmio_hole", 256...3_840)
         firmware = keys.choice("bios", of: Firmware.self)
         systemFirmwarePath = keys.text("bios_path_override")

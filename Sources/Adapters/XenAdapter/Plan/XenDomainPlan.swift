@@ -43,6 +43,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         }
         try self.init(
             configuration, name: specification.name.text, uuid: specification.uuid, requirements: specification.requirements)
+        if configuration.settings.hasGenerationID { hardware?.generationID = specification.generationID.map { GenerationID($0) } }
     }
 
     /// Plans a domain.

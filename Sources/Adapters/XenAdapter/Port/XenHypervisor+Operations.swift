@@ -113,6 +113,8 @@ extension XenHypervisor {
         } catch {
             throw XenFailure(what, reason: error.message)
         }
+        let lateGenerationID = stream == nil && specification.savedState == nil ? nil : plan.hardware?.generationID
+        if lateGenerationID != nil { plan.hardware?.generationID = nil }
         try HotplugScript.serve(&plan.disks, what)
         do throws(XenRefusal) {
             // A guest that resumes or migrates has its kernel and its firmware in its memory.
@@ -160,6 +162,7 @@ extension XenHypervisor {
         try record.begin(DiskRecord.Domain(number: domain, uuid: specification.uuid, ownership: specification.ownership))
         for disk in plan.disks { try record.add(disk, to: domain) }
         try record.addForeignDevices(of: domain)
+        try lateGenerationID?.write(to: domain, store, what)
         try store.write("1", to: "/local/domain/\(domain)/\(OwnershipRecord.builtNode)")
         // Until a migration is decided, the saved states of the machine may belong to the placement on the other server.
         if stream == nil { _ = cleaners.submit { self.removeOutdatedSavedStates(specification) } }

@@ -15,7 +15,7 @@ extension LibxlDomainConfiguration {
         // A guest that booted on an older Xen may use these interrupts, and keeps using them after a migration or a resume.
         if let interrupts = ovm_physical_interrupts(pointer) { library.libxl.libxl_defbool_set(interrupts, true) }
         if let hole = hardware.deviceHole { pointer.pointee.b_info.u.hvm.mmio_hole_memkb = UInt64(hole) * 1_024 }
-        if hardware.makesGenerationID { _ = library.libxl.libxl_ms_vm_genid_generate(nil, &pointer.pointee.b_info.u.hvm.ms_vm_genid) }
+        if let id = hardware.generationID { pointer.pointee.b_info.u.hvm.ms_vm_genid = id.libxlValue }
         if let viridian = hardware.viridian { writeViridian(viridian) }
         writeScreen(hardware)
         writePorts(hardware)

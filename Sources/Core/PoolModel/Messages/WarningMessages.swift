@@ -17,6 +17,7 @@ extension Message {
     package static let migrationPausesGuest = Message(code: "migration-pauses-guest")
     package static let newMachineCannotStart = Message(code: "new-machine-cannot-start")
     package static let repositoryIsTemporary = Message(code: "repository-is-temporary")
+    package static let rollbackMayGoUnnoticed = Message(code: "rollback-may-go-unnoticed")
     package static let snapshotIsFullCopy = Message(code: "snapshot-is-full-copy")
     package static let snapshotLacksFile = Message(code: "snapshot-lacks-file")
     package static let suspendsToOwnDisk = Message(code: "suspends-to-own-disk")

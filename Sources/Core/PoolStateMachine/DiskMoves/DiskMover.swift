@@ -154,6 +154,10 @@ private struct DiskSwitch {
             state.context.note(new, .volumeChanged, .diskHasMoved(volume: new.name, repository: repository, path: state.path(of: new)))
         }
         if let machine { state.machines.store(machine, at: state.appliedIndex) }
+        for (_, new) in pairs {
+            let path = state.path(of: new)
+            state.machines.generationIDs.noteMove(to: path)
+        }
     }
 }
 

@@ -45,6 +45,8 @@ package struct MachineTable: Sendable {
     /// Empty between two entries.
     var releasedDisks: [ReleasedDisk] = []
     /// Empty between two entries.
+    var generationIDs = GenerationIDs()
+    /// Empty between two entries.
     var openings: [WriteRecords.Opening] = []
 
     /// The parts of the pool's limits that the machines of one tenant use.
@@ -126,6 +128,7 @@ package struct MachineTable: Sendable {
         }
         if machine.nextStart != nil { touchedWithNextStart.insert(machine.id) }
         releasedDisks += ReleasedDisk.all(of: former, keeping: machine.requirements.disks)
+        generationIDs.note(machine, after: former)
         openings += WriteRecords.openings(of: machine, after: former, claims)
         configurationBytes += machine.textBytes - former.textBytes
         if former.owner != machine.owner || former.group != machine.group {
@@ -164,6 +167,11 @@ package struct MachineTable: Sendable {
 
     /// Gives a machine a new version.
     mutating func touch(_ id: VirtualMachineID, at index: LogIndex) { _ = inPlace(id) { $0.changedAt = index } }
+
+    mutating func setGenerationID(_ generationID: UniqueIdentifier, of id: VirtualMachineID, at index: LogIndex) {
+        _ = inPlace(id) { $0.generationID = generationID }
+        touch(id, at: index)
+    }
 
     /// Changes the protection of a placed machine, and gives it a new version. No index depends on the protection.
     mutating func setProtection(_ protection: PlacementProtection, of id: VirtualMachineID, at index: LogIndex) {

@@ -47,6 +47,7 @@ enum RestoreSteps {
             case .replace(let change, let keepsDisks):
                 let former = state.storage.volumes(of: machine).filter { $0.madeWith == machine.id }
                 try configure(machine, change, for: job, &state)
+                GenerationIDs.renew(machine.id, &state)
                 let unused = former.filter { state.storage.user(of: $0, in: state.machines) == nil }
                 let binned = keepsDisks ? [] : delete(unused, for: job, &state)
                 let interfaces = state.machines[machine.id]?.requirements.interfaces ?? []

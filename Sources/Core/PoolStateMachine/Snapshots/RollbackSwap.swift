@@ -70,6 +70,7 @@ struct RollbackSwap {
         changed.phase = rollback.savedState.map { .suspended($0) } ?? .off(.stopped)
         (changed.cause, changed.awaitedStart) = (.machineWasRolledBack(snapshot: rollback.target), nil)
         state.machines.store(changed, at: state.appliedIndex)
+        GenerationIDs.renew(machine.id, &state)
         return complete
     }
 }

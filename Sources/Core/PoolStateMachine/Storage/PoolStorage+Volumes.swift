@@ -124,6 +124,7 @@ extension PoolStorage {
         for planned in plan {
             var volume = planned.volume
             if volume.kind == .disk || volume.isFirstBoot { volume.madeWith = machine }
+            if case .empty = planned.origin { volume.wasMadeEmpty = true }
             insert(volume)
             context.note(volume, .volumeCreated, .volumeBeingCreated(kind: volume.kind, volume: volume.name, size: volume.size))
         }
@@ -171,6 +172,7 @@ extension PoolStorage {
             try requireRoomForJob()
             var adopted = volume
             adopted.state = .making(context.newTask)
+            adopted.wasMadeEmpty = false
             store(adopted, at: context.index)
             return beginJob(
                 .createVolume, about: .volume(volume.id), named: volume.name.text, volume.owners,

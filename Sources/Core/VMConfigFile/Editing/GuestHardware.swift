@@ -15,6 +15,17 @@ extension DomainSettings {
         return GuestSystem(rawValue: word) ?? .other
     }
 
+    /// The vm.cfg of a Windows machine from xm or xl names no system, but it has `viridian`.
+    package var mayRunWindows: Bool {
+        guard domainType == .hardwareVirtualized, system != .linux else { return false }
+        return system == .windows || (self[other: "viridian"]?.flatText ?? "0") != "0"
+    }
+
+    /// Whether the guest finds a VM generation ID in its ACPI tables.
+    package var hasGenerationID: Bool {
+        domainType == .hardwareVirtualized && self[other: "ms_vm_genid"] != .text("none") && self[other: "acpi"]?.flatText != "0"
+    }
+
     /// Chooses the firmware. A pv or pvh machine stays as it is.
     package mutating func use(_ firmware: Firmware) {
         guard let former = self.firmware, former != firmware else { return }

@@ -33,6 +33,7 @@ package struct MachineDocument: PageElement {
     package var firewall: [String]?
     package var cloudInit: CloudInitDocument?
     package var notes: [RemedyDocument]?
+    package var generationID: String?
     package var asksForDisplay: Bool?
     package var firmware: String?
     package var os: String?
@@ -109,6 +110,7 @@ package struct MachineDocument: PageElement {
             Field("firewall", .firewallRule, "The machine's own firewall rules. Only in the answer about a single machine."),
             Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),
             Field("notes", "Sentences about faults of its network or its login, with advice. Only in the answer about a single machine."),
+            Field("generationID", .uuid, "The VM generation ID, if the guest gets one. Only in the answer about a single machine."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine."),
             Field("firmware", .firmware, "The firmware of an hvm machine. Only in the answer about a single machine."),
             Field("os", .guestSystem, "The operating system, if the vm.cfg names one. Only in the answer about a single machine."),

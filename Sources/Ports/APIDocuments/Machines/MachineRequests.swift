@@ -146,6 +146,7 @@ package struct ChangeMachineRequest: APIObject {
     package var configurationVersion: String?
     package var atNextStart: Bool?
     package var discardNextStart: Bool?
+    package var newGenerationID: Bool?
 
     package static let schema = SchemaNotes(
         "ChangeMachine",
@@ -196,6 +197,7 @@ package struct ChangeMachineRequest: APIObject {
                 the machine need not be off. Saved changes add up. All other values take effect at once.
                 """),
             Field("discardNextStart", "Drops the change that was saved before."),
+            Field("newGenerationID", "Gives an hvm machine a new VM generation ID. Only while it is off or suspended."),
         ])
 
     package init(

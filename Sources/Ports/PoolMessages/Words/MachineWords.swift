@@ -111,6 +111,11 @@ enum MachineWords {
         You need the role `manager` for a start order below {order} or a start delay, because they hold back the machines of others. => \
         Use [`--start-order {order}`|the start order {order}] or higher without a delay, or ask someone with that role.
         """,
+        .generationNeedsHvm: "Virtual machine {vm} has no generation ID, because its type is not hvm. => Omit this change.",
+        .generationNeedsPowerOff: """
+        Virtual machine {vm} must be off to get a new generation ID. => Stop the machine first[: `ovm vm stop {vm}`].{@vm-stop {vm}}
+        """,
+        .generationRenewed: "Virtual machine {vm} has a new generation ID.",
         .guestAskedForReboot: "The guest asked for a reboot.",
         .guestCrashed: "The guest crashed.",
         .guestHasStopped: "The guest has stopped.",

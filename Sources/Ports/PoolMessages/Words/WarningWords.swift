@@ -54,6 +54,10 @@ enum WarningWords {
         """,
         .newMachineCannotStart: "{vm} cannot start now. => [`ovm vm explain {vm}` shows why.]{@vm-explain {vm}}",
         .repositoryIsTemporary: "Debian deletes files in {folder} by itself. => Put no disk there that you need.",
+        .rollbackMayGoUnnoticed: """
+        Xen does not notify a resumed guest of a new generation ID, so Windows may not notice this rollback. => If {vm} is a domain \
+        controller, do not resume it. Stop it by force[ (`ovm vm stop {vm} --force`)], and then start it.
+        """,
         .snapshotIsFullCopy: """
         Repository "{repository}" cannot clone, so the snapshot is a full copy of up to {size}.
         """,

@@ -67,6 +67,7 @@ package enum MachineText {
         list.add("type", needs.domainType)
         list.add("firmware", machine.firmware)
         list.add("operating system", machine.os)
+        list.add("generation ID", machine.generationID)
         let memory = QuantityText.memory(mebibytes: needs.memoryMiB)
         let isGrowing = needs.maximumMemoryMiB > needs.memoryMiB
         list.add("memory", isGrowing ? "\(memory), up to \(QuantityText.memory(mebibytes: needs.maximumMemoryMiB)) while it runs" : memory)
@@ -106,6 +107,7 @@ package enum MachineText {
     package static func changes(by request: ChangeMachineRequest, of machine: MachineDocument) -> String {
         var (request, changes) = (request, [String]())
         if request.discardNextStart == true { changes.append("saved change discarded") }
+        if request.newGenerationID == true { changes.append("generation ID \(machine.generationID ?? "switched off in the vm.cfg")") }
         if request.atNextStart == true, let saved = savedChange(of: machine) {
             changes.append("saved for its next stop or reboot (\(saved))")
             request.memoryMiB = nil

@@ -97,7 +97,8 @@ struct MachineHandlers: Handlers {
     }
 
     func changeMachine(_ request: APIRequest, _ wanted: ChangeMachineRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
-        let plain = try Self.plainChange(wanted)
+        var plain = try Self.plainChange(wanted)
+        plain.renewsGenerationID = wanted.newGenerationID == true
         let (written, configuration) = try await write(plain, editing: wanted, request)
         let present = plain.name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in

@@ -68,6 +68,7 @@ enum OpenAPIExample {
         "ChangeHighAvailability.slots", "CreateMachine.protect", "ChangeMachine.protect", "ChangeTemplate.approved",
         "CreateMachine.firmware", "CreateMachine.os", "CreateMachine.maximumMemoryMiB", "CreateMachine.maximumVirtualCPUs",
         "Server.blockedReason", "Server.failedChecks", "Explanation.blockedReason", "Explanation.remedy",
+        "ChangeMachine.newGenerationID", "Machine.generationID",
         "MigrationCheck.remedy", "ChangeMachine.atNextStart", "ChangeMachine.discardNextStart", "Machine.hasNextStart", "Machine.nextStart",
         "BeginSession.code", "BeginSession.secret", "BeginBrowserSession.code", "BeginBrowserSession.secret", "Login.recoveryCodes",
         "BrowserSession.recoveryCodes", "Account.recoveryCodeCount",

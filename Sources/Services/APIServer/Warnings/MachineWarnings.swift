@@ -26,7 +26,11 @@ struct MachineWarnings {
         case .snapshot(.create): return ofFullCopy()
         case .snapshot(.rollBack(let rollback)):
             guard let snapshot = state.snapshots(of: machine).first(where: { $0.id == rollback.target }) else { return [] }
-            return PastMachine(snapshot, state)?.warnings ?? []
+            var found = PastMachine(snapshot, state)?.warnings ?? []
+            if rollback.change.keepsDomain, Self.mayRunWindows(snapshot.configuration) {
+                found.append(.rollbackMayGoUnnoticed(vm: machine.name))
+            }
+            return found
         case .guest(.changeFirewall(let rules)):
             let isOpen = machine.requirements.interfaces.contains { state.network(of: $0)?.firewall.isEmpty != false }
             return isOpen && machine.firewall.isEmpty && !rules.applied(to: []).isEmpty ? [.firstRuleClosesPorts(vm: machine.name)] : []
@@ -92,6 +96,14 @@ struct MachineWarnings {
             element = "\(state.volume(atPathOnServers: path)?.name.text ?? path),raw,\(device),w"
         }
         return [.bootDiskDetached(vm: machine.name, device: device, disk: element)]
+    }
+
+    private static func mayRunWindows(_ text: String) -> Bool {
+        do throws(DomainConfigurationError) {
+            return try DomainConfigurationText.parse(text, file: "vm.cfg").settings.mayRunWindows
+        } catch {
+            return false
+        }
     }
 
     /// The devices of the first disk and of its partitions.

@@ -76,6 +76,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var hardware: GuestHardwareOptions
     @Flag(help: "Save the new size and hardware for the next stop or reboot.") var atNextStart = false
     @Flag(help: "Drop the change that was saved with --at-next-start.") var discardNextStart = false
+    @Flag(name: .customLong("new-generation-id"), help: "Show the guest that its disks were set back without the pool. It must be off.")
+    var newGenerationID = false
     @Option(help: ArgumentHelp("The account that the virtual machine belongs to.", valueName: "account"), completion: .accountNames)
     var owner: String?
     @Option(help: ArgumentHelp("Share the virtual machine with this group.", valueName: "group"), completion: .groupNames)
@@ -85,7 +87,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let isSized = memory != nil || vcpus != nil
         let hasChanges =
             isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
-            || !hardware.isEmpty || discardNextStart
+            || !hardware.isEmpty || discardNextStart || newGenerationID
         if owner != nil || group != nil {
             guard !hasChanges else {
                 throw ValidationError(
@@ -109,6 +111,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
         (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
+        request.newGenerationID = newGenerationID ? true : nil
         let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             guard let name = selection.selector.single() else {

@@ -121,6 +121,8 @@ struct SnapshotCommand: AsyncParsableCommand {
 
                 If the snapshot has memory, the machine is suspended afterwards. `ovm vm resume` then continues the guest.
 
+                An hvm machine gets a new generation ID. Roll a domain controller back with --no-memory.
+
                   ovm snapshot rollback web01 before-update
                   ovm snapshot rollback web01 before-update --keep-as broken --expires 2d
                 """)
