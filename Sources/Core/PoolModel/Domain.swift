@@ -71,6 +71,8 @@ package struct DomainSpecification: Hashable, Sendable {
     package let savedState: SavedStateLocation?
     /// The devices and folders that are released to users. A link in them must not lead to other files.
     package let allowedDiskPaths: [String]
+    /// The devices of this server that `requirements.devices` names. The hypervisor refuses the domain if one is missing here.
+    package var devices: [AssignedDevice] = []
 
     /// Whether this domain makes the saved state of placement `epoch` obsolete. It does if it belongs to a later placement and does not
     /// start from that saved state.

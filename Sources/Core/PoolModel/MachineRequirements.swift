@@ -43,6 +43,8 @@ package struct MachineRequirements: Hashable, Sendable {
     package var maximumVirtualCPUs: Int
     /// The actions after the guest ended by itself.
     package var endActions: MachineEndActions
+    /// The names of the pool's PCI and USB devices that it gets at its start.
+    package var devices: [String] = []
 
     /// - Parameters:
     ///   - maximumMemory: nil, or a value below `memory`, means `memory`. The same applies to `maximumVirtualCPUs`.

@@ -108,6 +108,8 @@ package struct ServerFacts: Hashable, Sendable {
     package var repositories: [RepositorySighting]
     package var failedChecks: FailedChecks
     package var connections = ConnectionFacts()
+    /// Sorted by address.
+    package var devices: [HostDevice] = []
 
     package init(
         totalMemory: Mebibytes, reservedMemory: Mebibytes, processors: Int, cards: [NetworkInterfaceCard], bridges: [NetworkBridge],
@@ -135,7 +137,9 @@ package struct ServerFacts: Hashable, Sendable {
             sum + bridge.cards.reduce(bridge.name.utf8.count + perItem) { $0 + $1.utf8.count + perItem }
         }
         let roots = storageRoots.reduce(connections.listedBytes) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
-        return cards + bridges + roots + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
+        let devices = devices.reduce(0) { $0 + $1.label.utf8.count + 4 * perItem }
+        let equipment = cards + bridges + roots + devices
+        return equipment + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
             + (repositories.count * 2 + failedChecks.listedRepositories) * perItem
             + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }
             + networkFaults.reduce(0) { $0 + $1.cause.utf8.count + 2 * perItem }
