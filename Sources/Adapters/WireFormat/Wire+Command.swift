@@ -49,6 +49,7 @@ extension WireCommand {
         case .rotateAuthority: .rotateAuthority(true)
         case .backup(let command): .backup(WireBackupCommand(command))
         case .network(let command): .network(WireNetworkCommand(command))
+        case .device(let name, let request): .device(WirePoolDeviceRequest(request, of: name))
         case .alerts(let command): .alerts(WireAlertCommand(command))
         case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
         case .addressReported(let report): .addressReported(WireAddressReport(report))
@@ -169,6 +170,7 @@ extension WireCommand {
         case .rotateAuthority: return .rotateAuthority
         case .backup(let wire): return .backup(try wire.model())
         case .network(let wire): return .network(try wire.model())
+        case .device(let wire): return .device(name: wire.name, try wire.model())
         case .alerts(let wire): return .alerts(try wire.model())
         case .setCertificate(let wire): return .setCertificate(wire.hasCertificate ? try wire.certificate.model() : nil)
         case .addressReported(let wire): return .addressReported(try wire.model())

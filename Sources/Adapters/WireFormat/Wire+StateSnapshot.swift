@@ -38,6 +38,7 @@ extension WirePoolStateSnapshot {
         if !parts.backups.targets.isEmpty { backups = WireBackupState(parts.backups) }
         if parts.networks != NetworkTable() || !parts.releasedAddresses.isEmpty { networks = WireNetworkState(parts) }
         if parts.alerts != AlertTable() { alerts = WireAlertState(parts.alerts) }
+        devices = parts.devices.all.map { WirePoolDevice($0) }
         membersChangedAt = parts.membersChangedAt.number
         servers = parts.servers.map { WireServerState($0) }
         machines = parts.machines.map { WireMachineState($0) }
@@ -89,6 +90,7 @@ extension WirePoolStateSnapshot {
         if hasBackups { parts.backups = try backups.model() }
         if hasNetworks { (parts.networks, parts.releasedAddresses) = try networks.model() }
         if hasAlerts { parts.alerts = try alerts.model() }
+        parts.devices = PoolDeviceTable(try devices.converted { (wire) throws(WireError) in try wire.model() })
         parts.membersChangedAt = LogIndex(membersChangedAt)
         parts.servers = try servers.converted { (wire) throws(WireError) in try wire.model() }
         parts.machines = try machines.converted { (wire) throws(WireError) in try wire.model() }

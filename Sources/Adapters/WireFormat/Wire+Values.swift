@@ -123,6 +123,7 @@ extension WireFacts {
         repositories = facts.repositories.map { WireRepositorySighting($0) }
         networkFaults = facts.networkFaults.map { fault in .with { ($0.network, $0.cause) = (fault.network.text, fault.cause) } }
         initiator = facts.connections.initiator
+        devices = facts.devices.map { WireHostDevice($0) }
         connections = facts.connections.reports.map { WireConnectionReport($0) }
         failedChecks = facts.failedChecks.codes
         failedRepositories = facts.failedChecks.repositories.map { WireUuid($0) }
@@ -132,7 +133,7 @@ extension WireFacts {
     func model() throws(WireError) -> PoolModel.ServerFacts {
         guard cards.count <= 256, bridges.count <= 1_024, storageRoots.count <= 256, domainTypes.count <= 16,
             repositories.count <= PoolLimits.repositories, networkFaults.count <= NetworkLimits.networks,
-            connections.count <= PoolLimits.repositories + BackupLimits.targets
+            connections.count <= PoolLimits.repositories + BackupLimits.targets, devices.count <= HostDevice.limit
         else {
             throw .outOfRange("facts")
         }
@@ -161,6 +162,7 @@ extension WireFacts {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))
         }
         facts.connections = ConnectionFacts(initiator: initiator, reports: connections.map(\.model))
+        facts.devices = try devices.converted { (wire) throws(WireError) in try wire.model() }
         let faults = try networkFaults.converted { (wire) throws(WireError) in
             NetworkFault(network: try WireField.networkName(wire.network), cause: wire.cause)
         }
@@ -209,6 +211,7 @@ extension WireRequirements {
         virtualCpus = Int64(requirements.virtualCPUs)
         interfaces = requirements.interfaces.map { WireInterface($0) }
         diskPaths = requirements.diskPaths
+        devices = requirements.devices
         diskAccess = WireField.access(of: requirements.disks)
         newImageMebibytes = Int64(requirements.newImageSize.count)
         maximumMebibytes = Int64(requirements.maximumMemory.count)
@@ -222,7 +225,7 @@ extension WireRequirements {
     func model() throws(WireError) -> MachineRequirements {
         guard let type = DomainType(rawValue: domainType) else { throw .unknown("requirements.domain_type") }
         guard interfaces.count <= 1_024, diskPaths.count <= 1_024 else { throw .outOfRange("requirements") }
-        return MachineRequirements(
+        var needs = MachineRequirements(
             domainType: type, memory: Mebibytes(try WireField.amount(mebibytes, "requirements.mebibytes")),
             virtualCPUs: try WireField.amount(virtualCpus, "requirements.virtual_cpus"),
             interfaces: try interfaces.converted { (wire) throws(WireError) in try wire.model() },
@@ -234,6 +237,8 @@ extension WireRequirements {
                 onPowerOff: try WireField.endAction(onPoweroff), onReboot: try WireField.endAction(onReboot),
                 onCrash: onCrash.isEmpty ? nil : try WireField.endAction(onCrash),
                 onWatchdog: onWatchdog.isEmpty ? nil : try WireField.endAction(onWatchdog)))
+        needs.devices = devices
+        return needs
     }
 }
 

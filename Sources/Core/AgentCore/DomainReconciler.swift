@@ -178,7 +178,8 @@ struct DomainReconciler: Sendable {
             sighting: here.map { .instanceOutside(domain: $0.domain, server: server) }
                 ?? state.sightings(of: machine.id).first?.message,
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths,
-            mayRebootAlone: pass.isAlone && domain?.state != .running && !hasDiskWork(machine, state, pass))
+            mayRebootAlone: pass.isAlone && domain?.state != .running && !hasDiskWork(machine, state, pass),
+            devices: state.devices.assigned(to: machine))
     }
 
     /// Jobs rely on one domain for each epoch. After the move of a disk, the vm.cfg may even name the outdated file.

@@ -53,6 +53,7 @@ extension VirtualMachine {
             awaitedStart == nil
                 ? [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
                 : [.start, .stop, .resize, .changeDevices, .rename, .delete, .resetStatus]
+        case .running where !requirements.devices.isEmpty: [.stop, .reboot, .pause, .resize, .changeDevices, .rename, .resetStatus]
         case .running: [.stop, .reboot, .pause, .suspend, .migrate, .resize, .changeDevices, .rename, .resetStatus]
         case .paused: [.stop, .unpause, .resetStatus]
         // A stop waits for the server, or replaces the present operation.
@@ -69,6 +70,9 @@ extension VirtualMachine {
     package func require(_ operation: MachineOperation, _ servers: ServerDirectory) throws(Refused) {
         guard !allowedOperations.contains(operation) else { return }
         if operation == .start, status == .suspended { throw refusalOfImage(.start) }
+        if operation == .migrate || operation == .suspend, placement != nil, let device = requirements.devices.first {
+            throw Refused(.machineStateForbids, .deviceBindsGuest(vm: name, device: device))
+        }
         if hasReachedState(of: operation) {
             throw Refused(.machineStateForbids, .machineAlreadyInState(vm: name, status: status))
         }

@@ -61,10 +61,12 @@ package struct AgentView: Sendable {
     package let allowedDiskPaths: [String]
     /// Whether the server has no master, and no job works on the machine's disks.
     package let mayRebootAlone: Bool
+    /// The server's PCI and USB devices for this machine.
+    package let devices: [AssignedDevice]
 
     package init(
         pool: PoolID, server: ServerID, session: SessionNumber, now: MonotonicInstant, isStopping: Bool, limits: OperationLimits,
-        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = [], mayRebootAlone: Bool
+        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = [], mayRebootAlone: Bool, devices: [AssignedDevice] = []
     ) {
         self.pool = pool
         self.server = server
@@ -76,6 +78,7 @@ package struct AgentView: Sendable {
         self.taskCause = taskCause
         self.allowedDiskPaths = allowedDiskPaths
         self.mayRebootAlone = mayRebootAlone
+        self.devices = devices
     }
 }
 

@@ -80,12 +80,14 @@ extension VirtualMachine {
     private var isStopWanted: Bool { if case .stop? = placement?.order?.action { true } else { false } }
 
     func specification(_ agent: AgentView) -> DomainSpecification {
-        DomainSpecification(
+        var specification = DomainSpecification(
             ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: domainName, uuid: uuid,
             generationID: generationID, configuration: configuration,
             requirements: requirements,
             savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: domainName, pool: agent.pool) },
             allowedDiskPaths: agent.allowedDiskPaths)
+        specification.devices = agent.devices
+        return specification
     }
 
     /// The reason why no domain of the placement exists, as far as it is known.

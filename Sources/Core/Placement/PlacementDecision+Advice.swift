@@ -69,11 +69,12 @@ extension PlacementRefusal {
     fileprivate var rank: Int {
         switch self {
         case .inMaintenance: 0
-        case .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk: 1
+        case .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk, .device(_, .taken): 1
         case .brokenRule: 2
         case .savedStateNotReached: 3
         case .stopped, .joining, .lost, .dead: 4
-        case .withoutRole: 6
+        case .device(_, .elsewhere): 6
+        case .withoutRole: 7
         default: 5
         }
     }
@@ -106,6 +107,7 @@ extension PlacementRefusal {
         case .joining: return .waitForJoin(server: server)
         case .lost, .dead: return .waitForServer(server: server)
         case .bridgeMissing(let bridge): return .createBridge(bridge: bridge, server: server, editable: isEditable, vm: machine)
+        case .device(let name, let refusal): return refusal.remedy(for: name, of: machine)
         case .storageNotSeen:
             return .mountOrImportDisk
         case .domainTypeNotSupported(let type):

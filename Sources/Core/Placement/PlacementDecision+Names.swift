@@ -36,7 +36,7 @@ extension PlacementRefusal {
         // These name only servers, and the machine itself.
         case .seenOutside, .notPreferred, .leftOut, .inMaintenance, .lost, .stopped, .joining, .dead, .withoutRole, .savedStateNotReached,
             .processorDiffers, .runsThere, .hypervisorOlder, .storageNotShared, .diskElsewhere, .diskServerUnknown, .domainTypeNotSupported,
-            .volumeIncomplete, .repositoryNotSeen, .cannotProtect,
+            .volumeIncomplete, .repositoryNotSeen, .cannotProtect, .device,
             .storageNotSeen, .storageNotMounted, .bridgeMissing, .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk:
             self
         }

@@ -81,6 +81,7 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
     case domainTypeNotSupported = "domain-type-not-supported"
     case storageNotSeen = "storage-not-seen"
     case bridgeMissing = "bridge-missing"
+    case deviceUnavailable = "device-unavailable"
     case cannotProtect = "cannot-protect"
     case keptTogether = "kept-together"
     case keptApart = "kept-apart"
@@ -127,6 +128,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The server has not mounted the network storage on which the machine ran.
     case storageNotMounted(root: String)
     case bridgeMissing(String)
+    case device(String, DeviceRefusal)
     /// The machine must be protected, and the server has no working lease holder.
     case cannotProtect
     /// The machine would break a hard rule.
@@ -159,6 +161,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .domainTypeNotSupported: .domainTypeNotSupported
         case .storageNotSeen, .storageNotMounted, .repositoryNotSeen: .storageNotSeen
         case .bridgeMissing: .bridgeMissing
+        case .device: .deviceUnavailable
         case .cannotProtect: .cannotProtect
         case .brokenRule(let conflict): conflict.kind == .affinity ? .keptTogether : .keptApart
         case .notEnoughMemory: .notEnoughMemory
@@ -207,6 +210,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .storageNotSeen(let path): .diskOutsideStorage(path: path)
         case .storageNotMounted(let root): .lacksMount(path: root)
         case .bridgeMissing(let bridge): .lacksBridge(bridge: bridge)
+        case .device(let name, let refusal): .cannotGiveDevice(device: name, reason: refusal.reason)
         case .cannotProtect: .cannotProtect
         case .brokenRule(let conflict): conflict.refusal
         case .notEnoughMemory(let needed, let free): .lacksMemory(free: free, needed: needed)

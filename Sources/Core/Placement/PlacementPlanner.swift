@@ -55,6 +55,7 @@ package enum PlacementPlanner {
         if let refusal = question.move?.refusal(of: candidate.server, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfDisks(on: candidate.server, at: place, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfFacts(facts, question.requirements, question.disks) { return .refused(refusal) }
+        if let refusal = question.refusalOfDevices(on: candidate.server, facts) { return .refused(refusal) }
         if candidate.lacksProtection { return .refused(.cannotProtect) }
         if let conflict = conflicts(on: candidate, question, .hard).first { return .refused(.brokenRule(conflict)) }
         return room(on: candidate, facts, question)
@@ -65,6 +66,7 @@ package enum PlacementPlanner {
         if let sighting = question.sighting { return .seenOutside(sighting) }
         if question.candidates[place].lacksProtection { return .cannotProtect }
         guard let facts = question.candidates[place].facts else { return .joining }
+        if let refusal = question.refusalOfDevices(on: question.candidates[place].server, facts) { return refusal }
         return refusalOfDisks(on: question.candidates[place].server, at: place, facts, question)
             ?? refusalOfFacts(facts, question.requirements, question.disks)
     }
@@ -115,6 +117,7 @@ package enum PlacementPlanner {
     ) -> PlacementFinding {
         let needs = question.requirements
         let reserved = candidate.reservations
+        for name in needs.devices where reserved.devices.contains(name) { return .refused(.device(name, .taken)) }
         let freeMemory = facts.capacity - reserved.memory
         guard needs.memory <= freeMemory else { return .refused(.notEnoughMemory(needed: needs.memory, free: freeMemory)) }
 

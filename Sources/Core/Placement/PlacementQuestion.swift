@@ -47,6 +47,8 @@ package struct ServerReservations: Hashable, Sendable {
     package var rates: [String: Int] = [:]
     package var newImages = Mebibytes.zero
     package var machines = 0
+    /// The names of the PCI and USB devices that are in use.
+    package var devices: Set<String> = []
 
     package init() {}
 
@@ -60,6 +62,7 @@ package struct ServerReservations: Hashable, Sendable {
         }
         newImages = newImages + requirements.newImageSize
         machines += 1
+        for name in requirements.devices { devices.insert(name) }
     }
 
     /// Subtracts the resources of a machine.
@@ -72,6 +75,7 @@ package struct ServerReservations: Hashable, Sendable {
         }
         newImages = newImages - requirements.newImageSize
         machines = max(0, machines - 1)
+        for name in requirements.devices { devices.remove(name) }
     }
 }
 
@@ -95,6 +99,8 @@ package struct PlacementQuestion: Hashable, Sendable {
     package let move: MovePlace?
     /// The facts about the machine's disks.
     package let disks: DiskSituation
+    /// Those of the machine's PCI and USB devices that it may use.
+    package let devices: [PoolDevice]
     // These are computed once, and not for each candidate.
     let network: NetworkNeeds
     let contests: [DiskContest]
@@ -102,7 +108,7 @@ package struct PlacementQuestion: Hashable, Sendable {
     package init(
         requirements: MachineRequirements, preferredServers: [ServerID], candidates: [PlacementCandidate], overcommitRatio: Int,
         leftOut: [ServerID] = [], rules: [PlacementRule] = [], sighting: MachineSighting? = nil,
-        savedState: SavedStatePlace? = nil, move: MovePlace? = nil, disks: DiskSituation = DiskSituation()
+        savedState: SavedStatePlace? = nil, move: MovePlace? = nil, disks: DiskSituation = DiskSituation(), devices: [PoolDevice] = []
     ) {
         self.requirements = requirements
         self.preferredServers = preferredServers
@@ -116,6 +122,7 @@ package struct PlacementQuestion: Hashable, Sendable {
         self.savedState = savedState
         self.move = move
         self.disks = disks
+        self.devices = devices
         network = NetworkNeeds(requirements.interfaces)
         let isHomeOpen = disks.home == nil && preferredServers.isEmpty && move == nil
         contests = isHomeOpen ? requirements.diskPaths.map { [candidates = self.candidates] in DiskContest($0, disks, candidates) } : []
@@ -138,6 +145,7 @@ package struct MovePlace: Hashable, Sendable {
     /// Returns the reason why a machine that runs here cannot migrate to a candidate. Nil if no reason is known.
     func refusal(of candidate: ServerID, _ other: ServerFacts, _ question: PlacementQuestion) -> PlacementRefusal? {
         guard candidate != server else { return .runsThere }
+        if let name = question.requirements.devices.first { return .device(name, .guestRuns) }
         if let refusal = other.refusalOfGuest(fromXen: facts.hypervisor, on: name) { return refusal }
         // A running guest keeps using the CPU features that it found at boot.
         if let processor = facts.processor, let others = other.processor, let gap = processor.gap(to: others) {

@@ -11,6 +11,7 @@ package struct PlacementTrial: Sendable {
         package let virtualCPUs: Int
         fileprivate let rates: [Rate]
         fileprivate let rules: [Int]
+        fileprivate let devices: [String]
     }
 
     /// The rate that a machine needs on one bridge, in kilobits per second.
@@ -47,6 +48,7 @@ package struct PlacementTrial: Sendable {
     private enum Finding {
         case fits(Fit)
         case breaks(rule: Int)
+        case lacksDevice(Int)
         case exceedsMemory
         case exceedsProcessors
         case exceedsRate(rate: Int, needed: Int, free: Int)
@@ -62,6 +64,8 @@ package struct PlacementTrial: Sendable {
     private var rules: [(isHard: Bool, isAffinity: Bool, members: Int)]
     /// For each rule, the number of its members on each server.
     private var members: [[Int]]
+    /// For each server, the number of machines that use each PCI or USB device.
+    private var deviceUsers: [[String: Int]]
 
     /// Begins with empty servers. The reservations of the candidates do not count.
     ///
@@ -74,6 +78,7 @@ package struct PlacementTrial: Sendable {
                 isOpen: candidate.availability == .active && candidate.roles.contains(.virtualMachine) && candidate.facts != nil,
                 memory: candidate.facts?.capacity.count ?? 0, processors: (candidate.facts?.processors ?? 0) * overcommitRatio)
         }
+        deviceUsers = Array(repeating: [:], count: candidates.count)
         ruleNames = rules.map(\.name)
         self.rules = rules.map { ($0.strength == .hard, $0.kind == .affinity, 0) }
         members = Array(repeating: Array(repeating: 0, count: candidates.count), count: rules.count)
@@ -99,7 +104,7 @@ package struct PlacementTrial: Sendable {
                 rates.append(Rate(bridge: interface.bridge, needed: interface.rate.count, links: links))
             }
         }
-        return Demand(memory: needs.memory.count, virtualCPUs: needs.virtualCPUs, rates: rates, rules: rules)
+        return Demand(memory: needs.memory.count, virtualCPUs: needs.virtualCPUs, rates: rates, rules: rules, devices: needs.devices)
     }
 
     // MARK: Changing
@@ -111,6 +116,7 @@ package struct PlacementTrial: Sendable {
         hosts[place].usedMemory += sign * demand.memory
         hosts[place].usedProcessors += sign * demand.virtualCPUs
         hosts[place].machines += sign
+        for name in demand.devices { deviceUsers[place][name, default: 0] += sign }
         for rate in demand.rates {
             let limits = rate.links[place]
             if limits.own >= 0 { links[limits.own].used += sign * rate.needed }
@@ -212,6 +218,7 @@ package struct PlacementTrial: Sendable {
                 RuleConflict(
                     rule: ruleNames[rule], kind: rules[rule].isAffinity ? .affinity : .antiAffinity, machine: nil,
                     count: conflicts(with: rule, on: place), server: nil))
+        case .lacksDevice(let index): .device(demand.devices[index], .taken)
         case .exceedsMemory: .notEnoughMemory(needed: Mebibytes(demand.memory), free: Mebibytes(max(0, host.memory - host.usedMemory)))
         case .exceedsProcessors: .notEnoughProcessors(needed: demand.virtualCPUs, free: max(0, host.processors - host.usedProcessors))
         case .exceedsRate(let rate, let needed, let free):
@@ -231,6 +238,7 @@ package struct PlacementTrial: Sendable {
 
     private func finding(of demand: Demand, on place: Int) -> Finding {
         for rule in demand.rules where rules[rule].isHard && conflicts(with: rule, on: place) > 0 { return .breaks(rule: rule) }
+        for index in demand.devices.indices where deviceUsers[place][demand.devices[index], default: 0] > 0 { return .lacksDevice(index) }
         let host = hosts[place]
         let memory = max(0, host.memory - host.usedMemory) - demand.memory
         guard memory >= 0 else { return .exceedsMemory }

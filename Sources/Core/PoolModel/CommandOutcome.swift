@@ -120,6 +120,9 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     case networkNotFound = "network-not-found"
     /// The request does not fit the pool's networks or their addresses.
     case networkConflict = "network-conflict"
+    /// The pool has no PCI or USB device of this name, or the machine's group may not use it.
+    case deviceNotFound = "device-not-found"
+    case deviceConflict = "device-conflict"
     case snapshotNotFound = "snapshot-not-found"
     case snapshotNameTaken = "snapshot-name-taken"
     case tooManySnapshots = "too-many-snapshots"
@@ -147,8 +150,8 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
             .groupNotFound, .repositoryNotFound, .volumeNotFound, .templateNotFound:
             .notFound
         case .notAllowed, .administratorNeeded, .tokenExpired, .tokenUsed, .tokenSecretWrong: .forbidden
-        case .alertNotFound, .backupNotFound, .networkNotFound: .notFound
-        case .backupConflict, .backupTargetFailed, .networkConflict: .conflict
+        case .alertNotFound, .backupNotFound, .networkNotFound, .deviceNotFound: .notFound
+        case .backupConflict, .backupTargetFailed, .networkConflict, .deviceConflict: .conflict
         case .maintenanceRefused: .conflict
         case .invalidValue: .invalid
         case .snapshotNotFound: .notFound

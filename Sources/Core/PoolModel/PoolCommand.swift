@@ -25,6 +25,7 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case repository(RepositoryReference, RepositoryRequest)
     case volume(VolumeReference, VolumeRequest)
     case template(TemplateReference, TemplateRequest)
+    case device(name: String, PoolDeviceRequest)
 
     // MARK: New objects
 

@@ -72,6 +72,7 @@ package enum PoolObjectKind: String, Hashable, Sendable, CaseIterable {
     case volume
     case template
     case network
+    case device
 }
 
 /// The kinds of events. The words are stable, and events can be filtered by them.
@@ -230,4 +231,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case networkDeleted = "network-deleted"
     /// Somebody has removed the filters of guests on a server, and its agent has restored them.
     case filtersRestored = "filters-restored"
+
+    case deviceCreated = "device-created"
+    case deviceChanged = "device-changed"
+    case deviceDeleted = "device-deleted"
 }

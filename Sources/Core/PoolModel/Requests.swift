@@ -117,6 +117,9 @@ extension PoolCommand {
     package var minimumFormat: Int {
         switch self {
         case .network: NetworkLimits.format
+        case .device: PoolDevice.format
+        case .createMachine(let definition) where !definition.requirements.devices.isEmpty: PoolDevice.format
+        case .machine(_, .change(let change)) where change.configuration?.requirements.devices.isEmpty == false: PoolDevice.format
         case .addressReported: PoolAddress.format
         case .addRepository(let definition) where definition.source != nil: StorageSource.format
         case .backup(.putTarget(let target, _)) where target.access.source != nil: StorageSource.format

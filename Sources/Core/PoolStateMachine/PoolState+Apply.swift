@@ -136,6 +136,7 @@ extension PoolState {
         case .alerts(let command): try alerts.carryOut(command, pool: pool?.name ?? "", &context)
         case .backup(let command): try BackupCommands.carryOut(command, &self)
         case .network(let command): try NetworkCommands.carryOut(command, &self)
+        case .device(let name, let request): try carryOut(request, onDevice: name)
         case .setCertificate(let certificate): try setCertificate(certificate)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
         case .addressReported(let report): try takeAddressReport(report)

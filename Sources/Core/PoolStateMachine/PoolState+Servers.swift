@@ -63,6 +63,7 @@ extension PoolState {
         // The status of the pool shows the failed checks. An event about CPUs and memory would not explain them.
         others?.failedChecks = facts.failedChecks
         others?.connections = facts.connections
+        others?.devices = facts.devices
         // Networks have their own events.
         if formatVersion >= NetworkLimits.format { others = others?.offering(facts.bridges, except: facts.networkFaults) }
         if others != facts { noteFacts(of: server, facts, missing) }

@@ -17,7 +17,8 @@ struct OVM: AsyncParsableCommand {
         version: ProgramVersion.text,
         subcommands: [
             PoolCommand.self, ServerCommand.self, VirtualMachineCommand.self, StorageCommand.self, DiskCommand.self, ISOCommand.self,
-            TemplateCommand.self, NetworkCommands.self, SnapshotCommand.self, BackupCommands.self, RuleCommand.self, AccountCommand.self,
+            TemplateCommand.self, NetworkCommands.self, PassthroughCommands.self,
+            SnapshotCommand.self, BackupCommands.self, RuleCommand.self, AccountCommand.self,
             GroupCommand.self, LoginCommand.self, LogoutCommand.self, TaskCommand.self, EventCommand.self, AlertCommands.self,
             AgentCommand.self,
             LeaseHolderCommand.self, DoctorCommand.self, SimulateCommand.self, SimulatedHostCommand.self, ManualCommand.self,

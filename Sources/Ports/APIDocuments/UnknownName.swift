@@ -38,6 +38,7 @@ package struct ListHint: Hashable, Sendable {
     package static let tasks = ListHint(command: ["task", "ls"])
     package static let rules = ListHint(command: ["rule", "ls"])
     package static let networks = ListHint(command: ["network", "ls"])
+    package static let devices = ListHint(command: ["device", "ls"])
     package static let accounts = ListHint(command: ["account", "ls"])
     package static let groups = ListHint(command: ["group", "ls"])
     package static let repositories = ListHint(command: ["storage", "ls"])

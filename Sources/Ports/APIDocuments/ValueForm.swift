@@ -22,7 +22,7 @@ package enum ValueForm: Hashable, Sendable {
     case processorModel, processorFeatures, entityTags, reason, serverNames, configuration, usagePeriod, usageStep, bootOrder, description
     case configurationVersion, repositoryName, volumeName, newVolumeName, templateName, folder, storedPath, thinPool, url
     case backupName, backupIdentifier, timeOfDay, factorSecret, factorCode
-    case addressSpan
+    case addressSpan, deviceName, deviceAddress
     case hostName, publicKey, ipAddress, networkAddress, anyAddress, networkName, newNetworkName, addressRange, firewallRule, guestUser
     case userData, networkConfig, searchDomain, networkKind, searchText
 

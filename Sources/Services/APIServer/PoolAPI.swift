@@ -91,6 +91,7 @@ package final class PoolAPI: Sendable {
         MigrationHandlers.routes,
         NetworkCheckHandlers.routes,
         NetworkHandlers.routes,
+        PassthroughHandlers.routes,
         PoolHandlers.routes,
         PoolRestoreHandlers.routes,
         RehearsalHandlers.routes,

@@ -110,6 +110,14 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var address: String
     }
 
+    /// A restore only names it, because a server of the same name may have other hardware.
+    package struct Device: Codable, Hashable, Sendable {
+        package var name: String
+        /// Each has the server, the address and the product.
+        package var locations: [String]
+        package var groups: [String]
+    }
+
     package struct Rule: Codable, Hashable, Sendable {
         package var name: String
         package var kind: String
@@ -145,6 +153,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var groups: [Group]
     /// As the requests that create them again.
     package var networks: [CreateNetworkRequest]?
+    package var devices: [Device]?
     package var accounts: [Account]
     package var isoFiles: [File]
     package var templates: [Template]
@@ -215,6 +224,11 @@ package struct SavedPool: Codable, Hashable, Sendable {
         targets = state.backupTargets.map { Target($0.definition) }
         let connected = state.repositories.compactMap { one in one.source.map { Source(name: one.name.text, address: $0.description) } }
         sources = connected.isEmpty ? nil : connected
+        let named = state.devices.map { device -> Device in
+            let places = device.locations.map { "\(state.nameOfServer($0.server)?.text ?? ""):\($0.address) \($0.product)" }
+            return Device(name: device.name, locations: places, groups: device.groups.compactMap(name))
+        }
+        devices = named.isEmpty ? nil : named
         settings = SavedSettings(whole.settings, whole.alerts.settings, state)
         rules = state.rulesInOrder.map(\.definition).map {
             Rule(

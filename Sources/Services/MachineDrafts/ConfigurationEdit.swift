@@ -62,7 +62,7 @@ package enum ConfigurationEdit {
         }
         let edits = edits(wanted, of: machine, base.settings)
         let removed: Set<String> = wanted.onCrash == MachineEndActions.automaticWord ? ["on_crash"] : []
-        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os)
+        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices)
         let text = try hardware.applied(
             to: try edited { () throws(DomainConfigurationError) in try base.setting(edits, removing: removed) })
         try checkMaximum(wanted, of: machine)
@@ -175,6 +175,6 @@ extension KeptValues {
 extension ChangeMachineRequest {
     package var changesConfiguration: Bool {
         maximumMemoryMiB != nil || maximumVirtualCPUs != nil || bootOrder != nil || onCrash != nil || display != nil || description != nil
-            || firmware != nil || os != nil || configuration != nil || configurationVersion != nil
+            || firmware != nil || os != nil || configuration != nil || configurationVersion != nil || devices != nil
     }
 }

@@ -3,12 +3,15 @@ package import PoolModel
 package import PoolRequests
 package import VMConfigFile
 
-/// The firmware and the operating system that a request chooses. Nil leaves a value as it is.
+/// The firmware, the operating system and the devices that a request chooses. Nil leaves a value as it is.
 package struct HardwareChoice: Sendable {
     package let firmware: Firmware?
     package let system: GuestSystem?
+    private let devices: [String]?
 
-    package init(firmware: String?, os: String?) throws(APIRefusal) {
+    package init(firmware: String?, os: String?, devices: [String]? = nil) throws(APIRefusal) {
+        guard (devices ?? []).allSatisfy(PoolDevice.isName) else { throw APIRefusal(PoolRefusal(.invalidValue, .deviceNameInvalid)) }
+        self.devices = devices
         self.firmware = try Self.word(firmware, of: "firmware")
         system = try Self.word(os, of: "os")
     }
@@ -23,11 +26,12 @@ package struct HardwareChoice: Sendable {
         }
         if let firmware { settings.use(firmware) }
         if let system { settings.use(system) }
+        if let devices { settings.poolDevices = devices }
     }
 
     /// Returns a vm.cfg with this choice. Its comments stay.
     package func applied(to text: String) throws(APIRefusal) -> String {
-        guard firmware != nil || system != nil else { return text }
+        guard firmware != nil || system != nil || devices != nil else { return text }
         let configuration = try MachineReading.parse(text)
         var settings = configuration.settings
         try apply(to: &settings)

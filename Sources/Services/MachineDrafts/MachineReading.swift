@@ -92,7 +92,7 @@ package struct MachineReading: Hashable, Sendable {
             }
             interfaces.append(requirement)
         }
-        return MachineRequirements(
+        var needs = MachineRequirements(
             domainType: domainType(settings), memory: Mebibytes(settings.memoryMebibytes), virtualCPUs: settings.virtualCPUs,
             interfaces: interfaces, disks: settings.disks.compactMap { MachineDisk($0) },
             maximumMemory: Mebibytes(settings.maximumMemoryMebibytes), maximumVirtualCPUs: settings.maximumVirtualCPUs,
@@ -101,6 +101,8 @@ package struct MachineReading: Hashable, Sendable {
                 onReboot: MachineEndAction(settings.actions.action(on: .reboot)),
                 onCrash: settings.actions[event: .crash].map { MachineEndAction($0) },
                 onWatchdog: settings.actions[event: .watchdog].map { MachineEndAction($0) }))
+        needs.devices = settings.poolDevices
+        return needs
     }
 
     private static func domainType(_ settings: DomainSettings) -> PoolModel.DomainType {

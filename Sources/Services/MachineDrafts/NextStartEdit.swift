@@ -87,6 +87,7 @@ package struct NextStartEdit {
         rest.virtualCPUs = nil
         rest.maximumMemoryMiB = nil
         rest.maximumVirtualCPUs = nil
+        rest.devices = nil
         rest.bootOrder = nil
         rest.display = nil
         rest.firmware = nil
@@ -110,6 +111,7 @@ extension NextStartDocument {
                 configuration: try read.setting(read.edits(for: KeptValues(later, hasUUID: false))))
             disks = read.settings.disks.map { MachineDiskDocument($0) }
             networks = needs.interfaces.map(\.bridge)
+            devices = needs.devices.isEmpty ? nil : needs.devices
             bootOrder = read.settings.boot
             firmware = read.settings.firmware?.rawValue
             os = read.settings.system?.rawValue

@@ -82,6 +82,7 @@ package struct ReturnReview {
             try add(machine.hostSettings, in: machine.configuration, creating: created)
             add(machine.requirements.disks, creating: created)
             add(machine.requirements.interfaces, besides: [])
+            add(devices: machine.requirements.devices, besides: [])
         case .createTemplate(let template):
             name = template.name.text
             try add(template.hostSettings, in: template.configuration, creating: created)
@@ -92,6 +93,7 @@ package struct ReturnReview {
             try add(change.hostSettings, in: change.configuration, creating: created)
             add(change.requirements.disks.added(to: machine?.requirements.disks ?? []), creating: created)
             add(change.requirements.interfaces, besides: machine?.requirements.interfaces ?? [])
+            add(devices: change.requirements.devices, besides: machine?.requirements.devices ?? [])
         case .restore(.create(let creation, _)): try add(creation, creating: created)
         case .createAccount(let account) where account.role == .administrator:
             name = account.name
@@ -165,6 +167,10 @@ package struct ReturnReview {
             guard !created.contains(path), !volumePaths.contains(path), state.needsAdministrator(forDisk: path) else { continue }
             settings.append(("the disk \(Self.quoted(disk.path))", "path \(disk.path) \(disk.access.rawValue)"))
         }
+    }
+
+    private mutating func add(devices: [String], besides present: [String]) {
+        for device in devices where !present.contains(device) { settings.append(("the device \(Self.quoted(device))", "device \(device)")) }
     }
 
     /// Lists the settings that the pool's `InterfaceReview` accepts only from an administrator.

@@ -85,6 +85,7 @@ extension RequirementsDocument {
             onPowerOff: requirements.endActions.onPowerOff.rawValue, onReboot: requirements.endActions.onReboot.rawValue,
             onCrash: requirements.endActions.onCrash?.rawValue ?? MachineEndActions.automaticWord)
         onWatchdog = requirements.endActions.onWatchdog?.rawValue
+        devices = requirements.devices.isEmpty ? nil : requirements.devices
     }
 }
 

@@ -63,6 +63,12 @@ package enum LostObject: Sendable {
             objects.append(.absent(kind: "repository", name: lost.name, reason: reason))
         }
         objects += (saved.networks ?? []).map(LostObject.network)
+        for lost in saved.devices ?? [] {
+            let places = lost.locations.prefix(PoolLimits.servers).map { "It was at \(APIRefusal.shown($0))." }
+            let grants = lost.groups.prefix(PoolLimits.shortListLength).map { "It was granted to \(APIRefusal.shown($0))." }
+            let sentences = places + grants + ["Name it again with `ovm device create`."]
+            objects.append(.absent(kind: "device", name: lost.name, reason: sentences.joined(separator: " ")))
+        }
         objects += saved.isoFiles.map { LostObject.iso($0, source.holder(of: [$0.image], among: backups)) }
         objects += saved.templates.map { LostObject.template($0, source.holder(of: $0.disks.map(\.image), among: backups)) }
         for machine in machines {
@@ -154,6 +160,7 @@ package enum LostObject: Sendable {
         case .settings(let settings): return settings.command(in: state) == nil ? Present() : nil
         case .absent("disk", let name, _): return VolumeName(name).flatMap(state.volume(named:))?.kind == .disk ? Present() : nil
         case .absent("repository", let name, _): return state.repositories.contains { $0.name.text == name } ? Present() : nil
+        case .absent("device", let name, _): return state.devices.contains { $0.name == name } ? Present() : nil
         case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }

@@ -152,7 +152,8 @@ private struct RestartQuestions {
         return PlacementQuestion(
             requirements: machine.requirements, preferredServers: machine.preferredServers,
             candidates: machine.protection == .on ? protectors : candidates,
-            overcommitRatio: state.settings.overcommitRatio, sighting: state.sightings(of: machine.id).first, disks: disks)
+            overcommitRatio: state.settings.overcommitRatio, sighting: state.sightings(of: machine.id).first, disks: disks,
+            devices: state.devices.granted(to: machine))
     }
 
     private mutating func repository(_ id: RepositoryID) -> (name: RepositoryName, servers: Set<ServerID>)? {

@@ -36,6 +36,7 @@ struct MachineReview {
         try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
         try HostAccessReview(state).requireOwnGroup(of: disks, for: machine)
         try requireOnce(disks, in: machine)
+        if !machine.requirements.devices.isEmpty { try PassthroughReview(of: machine, state).approve(replacing: former) }
         let known = former?.requirements.interfaces.map(\.address) ?? []
         try checkAddresses(of: machine, besides: known)
         // The pool starts such a machine by itself, and then asks for no quota.

@@ -35,7 +35,9 @@ enum NextStartKeeper {
         try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
         // `hostSettings` has only those that this request adds to the former saved change.
         saved.administrators = machine.nextStart?.administrators ?? []
-        if wanted.hostSettings?.isEmpty != true, let account = state.context.account, !saved.administrators.contains(account) {
+        let hasNewDevice = later.requirements.devices.contains { !machine.requirements.devices.contains($0) }
+        let needsAdministrator = wanted.hostSettings?.isEmpty != true || hasNewDevice && machine.group == nil
+        if needsAdministrator, let account = state.context.account, !saved.administrators.contains(account) {
             // This also keeps the list shorter than that of the accounts.
             try requireAdministrators(of: machine, state)
             saved.administrators.append(account)
@@ -90,7 +92,7 @@ enum NextStartKeeper {
             let keeper = ProtectionKeeper(before: .machine(.numbered(machine.id), .change(MachineChange())), state)
             state.machines.lastAddress = approved.lastAddress
             state.machines.store(approved.machine, at: state.appliedIndex)
-            if saved.devices != nil { keeper?.follow(&state) }
+            if saved.devices != nil || saved.requirements.devices != machine.requirements.devices { keeper?.follow(&state) }
             state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
         } catch {
             state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))
@@ -113,7 +115,9 @@ enum NextStartKeeper {
             lastAddress = approval.lastAddress
             try DeviceReview(state).checkRoom(for: later.requirements, machine)
         }
-        guard machine.placement != nil else { return (later, lastAddress) }
+        if later.requirements.devices != machine.requirements.devices { try state.protection.check(later, replacing: machine) }
+        guard let server = machine.placement?.server else { return (later, lastAddress) }
+        try PassthroughReview(of: later, state).requireDevices(on: server)
         try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
         try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
         return (later, lastAddress)

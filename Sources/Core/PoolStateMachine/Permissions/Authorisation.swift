@@ -105,7 +105,7 @@ enum Authorisation {
         case .backup(.report), .backup(.wrote): nil
         case .backup: .administer
         case .network(.report), .addressReported: nil
-        case .network: .administer
+        case .network, .device: .administer
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
         case .alerts(.configure), .alerts(.dismissSecrets): .administer

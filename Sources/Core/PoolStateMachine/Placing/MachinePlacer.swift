@@ -56,7 +56,8 @@ struct MachinePlacer {
             overcommitRatio: state.settings.overcommitRatio, leftOut: without,
             rules: state.ruleTable.placementRules(of: machine, state.machines),
             sighting: state.sightings(of: machine.id).first { !without.contains($0.server) }, savedState: savedStatePlace(of: machine),
-            move: moving, disks: diskSituation(of: machine, requirements.disks, isOpening: moving != nil, carrying: carrying))
+            move: moving, disks: diskSituation(of: machine, requirements.disks, isOpening: moving != nil, carrying: carrying),
+            devices: state.devices.granted(to: machine))
         return PlacementPlanner.decide(question)
     }
 

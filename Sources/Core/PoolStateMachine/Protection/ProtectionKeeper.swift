@@ -12,6 +12,8 @@ struct ProtectionKeeper {
         /// With the storage that the server saw before the command.
         case facts(ServerID, SeenStorage)
         case holder(ServerID)
+        /// The servers that have a device may change.
+        case devices
         case pool
     }
 
@@ -62,6 +64,8 @@ struct ProtectionKeeper {
         case .hello(let hello): return .facts(hello.server, SeenStorage(state.servers[hello.server]?.facts))
         case .serverFacts(let id, _, _): return .facts(id, SeenStorage(state.servers[id]?.facts))
         case .lease(let id, _, .holder): return .holder(id)
+        case .device: return .devices
+        case .server(_, .remove) where !state.devices.all.isEmpty: return .devices
         case .changeSettings, .join, .recoverPool, .server(_, .remove), .server(_, .declareDead), .repository(_, .remove):
             return .pool
         default: return nil
@@ -82,6 +86,7 @@ struct ProtectionKeeper {
         var affected = hasNewTerms || isAvailable != wasAvailable ? state.servers.keys.sorted() : []
         if affected.isEmpty, isAvailable {
             if case .holder(let id) = subject { affected = [id] }
+            if case .devices = subject { affected = state.servers.keys.sorted() }
             if case .facts(let id, let seen) = subject {
                 affected = seen == SeenStorage(state.servers[id]?.facts) ? [id] : state.servers.keys.sorted()
             }
@@ -140,7 +145,7 @@ struct ProtectionKeeper {
         of id: VirtualMachineID, holding held: PlacementProtection, serverCanProtect: Bool, _ state: PoolState
     ) -> PlacementProtection {
         guard let stored = state.machines.stored(id), stored.machine.protection != .off else { return .off }
-        if serverCanProtect, held != .off { return held }
+        if serverCanProtect, held != .off, stored.machine.requirements.devices.isEmpty { return held }
         var machine = stored.machine
         machine.placement?.protection = held
         return protection(of: machine, state)
@@ -151,6 +156,7 @@ struct ProtectionKeeper {
         guard machine.protection != .off, let placement = machine.placement, let server = state.servers[placement.server] else {
             return .off
         }
+        guard state.protection.obstacleOfDevices(to: machine) == nil else { return .off }
         // Without a holder, a new domain would wait for a lease for ever.
         if placement.protection == .on, placement.isStarted || server.lease.holder.state == .ready { return .on }
         guard state.protection.obstacle(on: server) == nil else { return .off }

@@ -116,7 +116,18 @@ package struct ProtectionReview {
 
     /// Whether the machine is protected, or would be on a server that can protect it.
     func wouldProtect(_ machine: VirtualMachine) -> Bool {
-        machine.placement?.protection == .on || machine.protection != .off && isAvailable && unsharedDisk(of: machine) == nil
+        if machine.placement?.protection == .on { return true }
+        return machine.protection != .off && isAvailable && unsharedDisk(of: machine) == nil && obstacleOfDevices(to: machine) == nil
+    }
+
+    /// Nil if two servers have all its devices. Only the addresses that administrators have named count, so no fault changes the answer.
+    func obstacleOfDevices(to machine: VirtualMachine) -> Message? {
+        let names = machine.requirements.devices
+        guard !names.isEmpty else { return nil }
+        let equipped = state.activeServers.count { server in
+            server.roles.contains(.virtualMachine) && names.allSatisfy { state.devices[$0]?.location(on: server.id) != nil }
+        }
+        return equipped >= 2 ? nil : Message.devicePreventsProtection(devices: names)
     }
 
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
@@ -131,6 +142,7 @@ package struct ProtectionReview {
     private func missingCondition(of machine: VirtualMachine, except skipped: (String) -> Bool = { _ in false }) -> Message? {
         if let obstacle = obstacleOfPool { return obstacle }
         if let path = unsharedDisk(of: machine, except: skipped) { return .diskPreventsProtection(path: path) }
+        if let obstacle = obstacleOfDevices(to: machine) { return obstacle }
         return machine.placement.flatMap { state.servers[$0.server] }.flatMap(obstacle(on:))
     }
 
@@ -172,6 +184,9 @@ package struct ProtectionReview {
             throw Refused(.invalidValue, .slotsAreNoDisk(path: slots.path))
         }
         guard machine.protection == .on else { return }
+        if machine.requirements.devices != former?.requirements.devices, let reason = obstacleOfDevices(to: machine) {
+            throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: reason))
+        }
         let repositories = volumes.compactMap { state.repository($0.repository) }.filter(isShared)
         let isNew = { (path: String) in repositories.contains { path.hasPrefix($0.place.path(of: "")) } }
         let reason: Message? =

@@ -1,5 +1,5 @@
 extension DomainSettings {
-    /// The settings for a copy of the domain that can run beside it: without its identifier, its MAC addresses and its passwords.
+    /// The settings for a copy of the domain that can run beside it: without its identifier, MAC addresses, passwords and named devices.
     ///
     /// The display keeps only that it exists. Its number would be taken, and without its password nobody else may reach its address.
     package func copied(as name: String) -> DomainSettings {
@@ -7,6 +7,7 @@ extension DomainSettings {
         copy.name = name
         copy.uuid = nil
         copy.oracle.simpleName = nil
+        copy.poolDevices = []
         for index in copy.interfaces.indices {
             copy.interfaces[index].mac = nil
             copy.interfaces[index].interfaceName = nil

@@ -26,6 +26,16 @@ extension DomainSettings {
         domainType == .hardwareVirtualized && self[other: "ms_vm_genid"] != .text("none") && self[other: "acpi"]?.flatText != "0"
     }
 
+    /// The names of the pool's PCI and USB devices that the machine asks for.
+    package var poolDevices: [String] {
+        get {
+            guard let value = self[other: "pool_devices"] else { return [] }
+            if case .list(let names) = value { return names.map(\.flatText) }
+            return value.flatText.isEmpty ? [] : [value.flatText]
+        }
+        set { self[other: "pool_devices"] = newValue.isEmpty ? nil : SettingValue.list(newValue.map { .text($0) }) }
+    }
+
     /// Chooses the firmware. A pv or pvh machine stays as it is.
     package mutating func use(_ firmware: Firmware) {
         guard let former = self.firmware, former != firmware else { return }

@@ -43,6 +43,8 @@ enum HarmlessSetting {
         switch key {
         // The hypervisor's adapter asks for an administrator where a root process serves the channel.
         case "guest_agent": value.isNumber(in: 0...1)
+        // The pool checks the grant of each name.
+        case "pool_devices": true
         case "usb": value.isNumber(in: 0...1)
         case "usbversion": value.isNumber(in: 1...3)
         case "usbdevice": value.texts.allSatisfy { ["tablet", "mouse", "keyboard"].contains($0) }

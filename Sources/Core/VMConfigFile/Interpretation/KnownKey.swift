@@ -104,6 +104,7 @@ extension KnownKey {
             "vfb pci usbctrl usbdev p9 p9s channel virtio vtpm vkb vdispl vsnd dtdev irqs ioports iomem pvcalls rdm argo vkb_device", .list,
             .xl)
         add("guest_agent", .flag, .ovm)
+        add("pool_devices", .list, .ovm)
         add("usbdevice serial ioports", .textOrList, .xl)
         add(
             "usb vnc vncunused sdl opengl nographic gfx_passthru stdvga spice spicedisable_ticketing spiceagent_mouse spicevdagent", .any,

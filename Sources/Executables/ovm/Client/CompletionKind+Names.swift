@@ -11,6 +11,7 @@ extension CompletionKind {
     static let openTaskNumbers = names(of: .openTask)
     static let tokenNumbers = names(of: .token)
     static let networkNames = names(of: .network)
+    static let deviceNames = names(of: .device)
     static let ruleNames = names(of: .rule)
     static let accountNames = names(of: .account)
     static let groupNames = names(of: .group)

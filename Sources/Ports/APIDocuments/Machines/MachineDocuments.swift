@@ -233,6 +233,7 @@ package struct RequirementsDocument: APIObject {
     package var onReboot: String
     package var onCrash: String
     package var onWatchdog: String?
+    package var devices: [String]?
 
     package static let schema = SchemaNotes(
         "Requirements", "The resources that a virtual machine needs.",
@@ -249,6 +250,7 @@ package struct RequirementsDocument: APIObject {
             Field("onReboot", .endAction, "The action when the guest reboots itself."),
             Field("onCrash", .crashAction, "The action when the guest crashes. `auto` restarts it only if it is protected."),
             Field("onWatchdog", .endAction, "The action when the watchdog of the guest fires. Absent if `onCrash` decides."),
+            Field("devices", .deviceName, "The pool's PCI and USB devices that it asks for. Absent if there are none."),
         ])
 
     package init(

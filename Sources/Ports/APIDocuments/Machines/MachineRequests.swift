@@ -15,6 +15,7 @@ package struct CreateMachineRequest: APIObject {
     package var maximumVirtualCPUs: Int?
     package var bootOrder: String?
     package var description: String?
+    package var devices: [String]?
     package var firmware: String?
     package var os: String?
     package var template: String?
@@ -68,6 +69,7 @@ package struct CreateMachineRequest: APIObject {
                 """),
             Field("bootOrder", .bootOrder, "The letters of the boot devices in order: `c` disk, `d` CD, `n` network."),
             Field("description", .description, "A text for people, which is stored in the vm.cfg."),
+            Field("devices", .deviceName, "The pool's PCI and USB devices that it gets at each start."),
             Field("firmware", .firmware, "The firmware of an hvm machine; from the template or the vm.cfg if absent, or else `bios`."),
             Field("os", .guestSystem, "The operating system. `windows` chooses hardware that suits Windows, and needs an hvm machine."),
             Field("template", .templateName, "The name of the template whose disks are cloned."),
@@ -139,6 +141,7 @@ package struct ChangeMachineRequest: APIObject {
     package var bootOrder: String?
     package var onCrash: String?
     package var display: Bool?
+    package var devices: [String]?
     package var firmware: String?
     package var os: String?
     package var description: String?
@@ -178,6 +181,7 @@ package struct ChangeMachineRequest: APIObject {
                 "The letters of the boot devices in order: `c` disk, `d` CD, `n` network. Only while the machine is off."),
             Field("onCrash", .crashAction, "The action after a crash. `auto` restarts the guest only if it is protected."),
             Field("display", "Whether the machine has a display that VNC viewers can open. Only while it is off."),
+            Field("devices", .deviceName, "Replaces its PCI and USB devices. Only while it is off, or with `atNextStart`."),
             Field("firmware", .firmware, "The firmware of an hvm machine. Only while it is off."),
             Field(
                 "os", .guestSystem,

@@ -9,6 +9,7 @@ package struct NextStartDocument: APIObject {
     package var asksForDisplay: Bool
     package var disks: [MachineDiskDocument] = []
     package var networks: [String] = []
+    package var devices: [String]?
     package var configuration: String
     package var obstacle: String?
 
@@ -25,6 +26,7 @@ package struct NextStartDocument: APIObject {
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC."),
             Field("disks", "The disks and CD drives."),
             Field("networks", "The network of each interface."),
+            Field("devices", .deviceName, "The PCI and USB devices. Absent if there are none."),
             Field("configuration", "The vm.cfg text."),
             Field("obstacle", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
         ])

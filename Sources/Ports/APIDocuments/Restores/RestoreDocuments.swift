@@ -197,7 +197,10 @@ package struct RestoredObjectDocument: APIObject {
         [
             Field(
                 "kind",
-                .words(["vm", "group", "account", "network", "iso", "template", "rule", "plan", "disk", "target", "settings", "repository"]
+                .words([
+                    "vm", "group", "account", "network", "device", "iso", "template", "rule", "plan", "disk", "target", "settings",
+                    "repository",
+                ]
                 ),
                 "The kind of the object."),
             Field("name", "Its name."),

@@ -64,6 +64,7 @@ package enum MachineText {
         list.add("migrates to", machine.migration.map(words))
         list.add("leftovers on", machine.leftoversOn ?? [])
         list.add("preferred servers", preferred(machine))
+        list.add("devices", needs.devices ?? [])
         list.add("type", needs.domainType)
         list.add("firmware", machine.firmware)
         list.add("operating system", machine.os)
@@ -114,6 +115,7 @@ package enum MachineText {
             request.virtualCPUs = nil
             request.maximumMemoryMiB = nil
             request.maximumVirtualCPUs = nil
+            request.devices = nil
             request.bootOrder = nil
             request.display = nil
             request.firmware = nil
@@ -158,6 +160,7 @@ package enum MachineText {
         if later.networks != needs.interfaces.map(\.bridge) {
             changes.append(later.networks.isEmpty ? "no interface" : "interfaces in \(later.networks.joined(separator: " and "))")
         }
+        if later.devices != needs.devices { changes.append(PassthroughText.change(to: later.devices ?? [])) }
         let rest = later.configuration == machine.configuration ? "no difference any more" : "an edited vm.cfg"
         let list = changes.isEmpty ? rest : changes.joined(separator: ", ")
         return later.obstacle.map { "\(list). A reboot would not apply it now: \($0)" } ?? list
@@ -176,6 +179,7 @@ package enum MachineText {
         if let system = request.os { changes.append("operating system \(system)") }
         if let isOn = request.display { changes.append("VNC \(isOn ? "on" : "off")") }
         if let text = request.description { changes.append(text.isEmpty ? "no description" : "description \"\(text)\"") }
+        if let devices = request.devices { changes.append(PassthroughText.change(to: devices)) }
         if request.configuration != nil { changes.append("new vm.cfg") }
         return changes
     }

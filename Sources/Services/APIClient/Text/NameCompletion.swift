@@ -17,6 +17,7 @@ package struct NameCompletion: Sendable {
         case token
         case rule
         case network
+        case device
         case account
         case group
         case repository
@@ -106,6 +107,7 @@ package struct NameCompletion: Sendable {
         case .token: return try await client.tokens().names
         case .rule: return try await client.rules().names
         case .network: return try await client.readAll(NetworkAPI.listNetworks).names
+        case .device: return try await client.readAll(PassthroughAPI.listPoolDevices).names
         case .account: return try await client.accounts().names
         case .group: return try await client.groups().names
         case .repository: return try await client.repositories().names

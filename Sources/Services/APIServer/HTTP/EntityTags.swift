@@ -90,7 +90,7 @@ enum APISubject: Hashable, Sendable {
     static func maker(for operation: APIOperation) -> (@Sendable (NamedTexts) -> APISubject?) {
         let unversioned =
             [API.openConsole.operation, API.showConsoleLog.operation, API.openDisplay.operation, API.cloneMachine.operation] + [
-                SnapshotAPI.showSnapshot.operation
+                SnapshotAPI.showSnapshot.operation, PassthroughAPI.listServerDevices.operation,
             ]
         let pattern = operation.pattern
         return if unversioned.contains(where: { $0.pattern == pattern }) {

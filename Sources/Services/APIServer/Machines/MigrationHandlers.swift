@@ -44,6 +44,11 @@ struct MigrationHandlers: Handlers {
                 blockedReason: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
+            if let device = machine.requirements.devices.first {
+                let shown = Message.deviceBindsGuest(vm: machine.name, device: device).shown
+                check.blockedReason = shown.sentence
+                check.remedy = shown.remedy
+            }
             if check.blockedReason == nil, check.chosen == nil,
                 let obstacle = state.obstacleToDisks(of: machine, to: target, into: repository)
             {

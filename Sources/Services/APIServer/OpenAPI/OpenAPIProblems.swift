@@ -83,6 +83,7 @@ enum OpenAPIProblems {
         case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: .servers)
         case "rules": .notFound("rule", "spread-wbe", among: ["spread-web"], list: .rules)
         case "networks": .notFound("network", "shpo", among: ["shop"], list: .networks)
+        case "devices": .notFound("device", "dongel", among: ["dongle"], list: .devices)
         case "accounts": .notFound("account", "vear", among: ["vera"], list: .accounts)
         case "groups": .notFound("group", "shpo", among: ["shop"], list: .groups)
         case "tokens": .notFound("join token", "12", list: .joinTokens)
@@ -187,6 +188,9 @@ enum OpenAPIProblems {
     /// By operation.
     private static let conflicts: [String: PoolRefusal] = [
         "createMachine": PoolRefusal(.machineNameTaken, .machineExists(vm: "web01")),
+        "createPoolDevice": PoolRefusal(.deviceConflict, .deviceExists(device: "dongle")),
+        "changePoolDevice": PoolRefusal(.deviceConflict, .deviceHeld(device: "dongle", vm: "web01")),
+        "deletePoolDevice": PoolRefusal(.deviceConflict, .deviceAskedFor(vm: "web01", device: "dongle")),
         "changeSettings": PoolRefusal(.networkConflict, .ipAddressReserved(address: "10.0.0.1", ofServer: true)),
         "changeMachine": whileStarting("resize"), "deleteMachine": whileStarting("delete"), "startMachine": whileStarting("start"),
         "resetMachineStatus": whileStarting("reset-status"), "stopMachine": offAlready,

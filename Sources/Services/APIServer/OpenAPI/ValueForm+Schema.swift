@@ -120,6 +120,8 @@ extension ValueForm {
         case .thinPool: text(pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,99}/[A-Za-z0-9][A-Za-z0-9._-]{0,99}$", example: "vg0/thin")
         case .networkName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,14}$", example: "xenbr0")
         case .newNetworkName: like(.networkName, example: "shop")
+        case .deviceName: like(.ruleName, example: "dongle")
+        case .deviceAddress: text(pattern: "^[0-9A-Fa-f:.-]{3,32}$", example: "0000:03:00.0")
         case .networkKind: text(words: ["vlan", "bridge", "private"], example: "vlan")
         case .addressSpan: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?$", example: "10.0.0.60-10.0.0.69")
         case .addressRange: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?/[0-9]{1,3}$", example: "10.0.0.5-10.0.0.250/24")

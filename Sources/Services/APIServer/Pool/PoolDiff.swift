@@ -59,6 +59,7 @@ struct PoolDiff {
         try compareGroups()
         try compareStorage()
         try compareNetworks()
+        try compareDevices()
     }
 
     private mutating func note(_ step: PoolStep, _ event: PoolEvent?, _ object: ObjectName) {
@@ -148,6 +149,22 @@ struct PoolDiff {
         for name in Set((before.networks + after.networks).map(\.name)).sorted() where before.network(name.text) != after.network(name.text)
         {
             try add(.network, name.text, try fields(name, before), try fields(name, after))
+        }
+    }
+
+    private mutating func compareDevices() throws(APIRefusal) {
+        func fields(_ name: String, _ state: PoolView) throws(APIRefusal) -> DocumentFields? {
+            guard let device = state.devices.first(where: { $0.name == name }) else { return nil }
+            var document = PoolDeviceDocument(device, state)
+            // The use of a device is no setting.
+            document.locations = document.locations.map {
+                DeviceLocationDocument(server: $0.server, bus: $0.bus, address: $0.address, product: $0.product, status: "")
+            }
+            return try DocumentFields(document, without: [])
+        }
+        let changed = Set(span.before.devices).symmetricDifference(span.after.devices)
+        for name in Set(changed.map(\.name)).sorted() {
+            try add(.device, name, try fields(name, span.before), try fields(name, span.after))
         }
     }
 

@@ -24,8 +24,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
             --start-delay 30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
-            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --vnc or --firmware, and before you change --os \
-            to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
+            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --vnc, --device or --firmware, and before you \
+            change --os to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
 
             With --at-next-start, it need not be off. These settings, --memory and --vcpus are then saved, and take effect at the next stop \
             or reboot. `ovm vm show` shows a saved change.
@@ -71,6 +71,10 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var addRule: [NameListArgument] = []
     @Option(help: ArgumentHelp("Rules to remove the virtual machine from.", valueName: "rule,rule"), completion: .ruleLists)
     var removeRule: [NameListArgument] = []
+    @Option(
+        help: ArgumentHelp("All PCI and USB devices of the pool that it gets at a start, or `none`.", valueName: "device,device"),
+        completion: .deviceNames)
+    var device: [NameListArgument] = []
     @OptionGroup var start: AutostartArguments
     @OptionGroup var configured: ConfiguredArguments
     @OptionGroup var hardware: GuestHardwareOptions
@@ -87,7 +91,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let isSized = memory != nil || vcpus != nil
         let hasChanges =
             isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
-            || !hardware.isEmpty || discardNextStart || newGenerationID
+            || !hardware.isEmpty || discardNextStart || newGenerationID || !device.isEmpty
         if owner != nil || group != nil {
             guard !hasChanges else {
                 throw ValidationError(
@@ -110,6 +114,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             display: configured.vnc.map { $0 == .on }, description: configured.description)
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
+        request.devices = device.values()
         (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
         request.newGenerationID = newGenerationID ? true : nil
         let (change, isAwaited) = (request, !wait.noWait)

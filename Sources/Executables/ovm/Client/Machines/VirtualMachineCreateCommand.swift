@@ -20,7 +20,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             from a template gets its address, its host name and your SSH keys through cloud-init. So does any machine with --ip or with an \
             option such as --ssh-key. A Windows machine gets cloud-init settings only with such an option.
 
-            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware, --os, --boot and --description. \
+            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware, --os, --boot, --device and \
+            --description. \
             Only administrators may use settings that give access to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
@@ -41,6 +42,10 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
     @OptionGroup var hardware: GuestHardwareOptions
+    @Option(
+        help: ArgumentHelp("All PCI and USB devices of the pool that it gets at a start, or `none`.", valueName: "device,device"),
+        completion: .deviceNames)
+    var device: [NameListArgument] = []
     @Option(
         help: ArgumentHelp("The boot order: c is disk, d is CD, n is network (default: from the template, or cd).", valueName: "letters"))
     var boot: String?
@@ -95,6 +100,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
                 start: start ? true : nil)
             try guest.add(to: &request)
             (request.firmware, request.os) = (hardware.firmware, hardware.os)
+            request.devices = device.values()
             (request.bootOrder, request.description) = (boot, description)
             request.protect = autostart.protect?.rawValue
             request.tags = tag.isEmpty ? nil : tag

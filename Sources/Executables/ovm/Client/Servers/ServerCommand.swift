@@ -8,7 +8,7 @@ struct ServerCommand: AsyncParsableCommand {
         commandName: "server", abstract: "Manage the servers of the pool.",
         subcommands: [
             List.self, Show.self, ServerTopCommand.self, ServerUsageCommand.self, ServerMaintenanceCommand.self,
-            ServerFenceCommand.self, ServerDeclareDeadCommand.self,
+            ServerDevicesCommand.self, ServerFenceCommand.self, ServerDeclareDeadCommand.self,
             Rename.self, Remove.self,
         ])
 

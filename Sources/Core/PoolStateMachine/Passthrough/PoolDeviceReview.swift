@@ -1,0 +1,79 @@
+import Placement
+import PoolModel
+
+/// Checks an administrator's request about a device. It has a copy of the state, and must be gone before the state changes.
+struct PoolDeviceReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// The device after the request. Nil after a deletion.
+    func result(of request: PoolDeviceRequest, on name: String) throws(Refused) -> PoolDevice? {
+        switch request {
+        case .create(let change):
+            guard PoolDevice.isName(name) else { throw Refused(.invalidValue, .deviceNameInvalid) }
+            guard state.devices[name] == nil else { throw Refused(.deviceConflict, .deviceExists(device: name)) }
+            guard state.devices.all.count < PoolDevice.limit else {
+                throw Refused(.deviceConflict, .deviceLimitReached(limit: PoolDevice.limit))
+            }
+            return try changed(PoolDevice(name: name), by: change)
+        case .change(let change):
+            let former = try existing(name)
+            let device = try changed(former, by: change)
+            try requireHolders(of: former, toKeep: device)
+            return device
+        case .delete:
+            _ = try existing(name)
+            // Such a machine would get a later device of the same name.
+            let users = state.machines.stored.filter {
+                $0.machine.requirements.devices.contains(name) || $0.machine.nextStart?.requirements.devices.contains(name) == true
+            }
+            guard let first = users.map({ $0.machine.name }).min() else { return nil }
+            throw Refused(.deviceConflict, .deviceAskedFor(vm: first, device: name))
+        }
+    }
+
+    private func existing(_ name: String) throws(Refused) -> PoolDevice {
+        guard let device = state.devices[name] else { throw Refused(.deviceNotFound, .noSuchDevice(device: name)) }
+        return device
+    }
+
+    private func changed(_ former: PoolDevice, by change: PoolDeviceChange) throws(Refused) -> PoolDevice {
+        var device = former
+        var named: Set<ServerID> = []
+        for wanted in change.locations {
+            let server = try state.serverTable.existing(wanted.server)
+            guard named.insert(server.id).inserted else { throw Refused(.invalidValue, .deviceServerTwice(server: server.name)) }
+            device.locations.removeAll { $0.server == server.id }
+            if let address = wanted.address { device.locations.append(try location(at: address, on: server, for: former.name)) }
+        }
+        device.locations = device.locations.filter { state.servers[$0.server]?.isRemoved == false }.sorted { $0.server < $1.server }
+        let groups = ListChange(
+            clears: change.groups.clears, added: try state.accountTable.groups(change.groups.added),
+            removed: try state.accountTable.groups(change.groups.removed))
+        device.groups = groups.applied(to: former.groups).filter { state.groups[$0] != nil }.sorted()
+        device.allowsRoot = change.allowsRoot ?? former.allowsRoot
+        return device
+    }
+
+    private func location(at address: DeviceAddress, on server: Server, for name: String) throws(Refused) -> PoolDevice.Location {
+        if let other = state.devices.all.first(where: { $0.name != name && $0.location(on: server.id)?.address == address }) {
+            throw Refused(.deviceConflict, .deviceAddressNamed(address: address.text, server: server.name, device: other.name))
+        }
+        let found = server.facts?.devices.first { $0.address == address }
+        if let found, found.obstacle == nil { return PoolDevice.Location(server: server.id, address: address, product: found.product) }
+        let refusal = found?.obstacle.map { DeviceRefusal.obstacle($0) } ?? DeviceRefusal.absent
+        throw Refused(.deviceConflict, .deviceAddressUnusable(server: server.name, address: address.text, reason: refusal.reason))
+    }
+
+    /// No change takes a device from a domain. So the address would look free, or a right would look withdrawn, while a guest has it.
+    private func requireHolders(of former: PoolDevice, toKeep device: PoolDevice) throws(Refused) {
+        for place in former.locations {
+            guard let holder = state.holder(ofDevice: former.name, on: place.server) else { continue }
+            let isAllowed = device.admits(holder.group) && device.refusal(of: holder.requirements) == nil
+            guard isAllowed, device.location(on: place.server) == place else {
+                throw Refused(.deviceConflict, .deviceHeld(device: former.name, vm: holder.name))
+            }
+        }
+    }
+}

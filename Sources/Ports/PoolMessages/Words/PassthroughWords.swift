@@ -1,0 +1,74 @@
+import PoolModel
+
+/// The words of PCI and USB devices.
+enum PassthroughWords {
+    static let all: [Message: String] = [
+        .addDeviceLocation: """
+        => Check where the device is[: `ovm device show {device}`]. An administrator can name its present address on a server[ with `ovm \
+        device set`].
+        """,
+        .allowRootForDevice: "=> An administrator can allow that, at a risk for the server[: `ovm device set {device} --allow-root`].",
+        .askForDevice: """
+        => Check the name[ with `ovm device ls`]. An administrator can create the device, and grant it to the machine's group[: `ovm \
+        device set {device} --group GROUP`].
+        """,
+        .becauseDeviceAbsent: "the server reports no device at that address",
+        .becauseDeviceDiffers: "another product ({product}) is at its address now",
+        .becauseDeviceElsewhere: "the device has no address on this server",
+        .becauseDeviceInDomain0: "Domain-0 uses the device",
+        .becauseDeviceLacksIOMMU: "Xen has no IOMMU on this server",
+        .becauseDeviceLacksReset: "the device cannot be reset between two guests",
+        .becauseDeviceNeedsMemory: "an hvm machine with a PCI device must have all of its maximum memory",
+        .becauseDeviceNeedsRoot: "the device model would have to run as root",
+        .becauseDeviceNeedsType: "a PCI device needs the type pv or hvm, and a USB device needs hvm",
+        .becauseDeviceNotGranted: "no device of this name is granted to the machine",
+        .becauseDeviceShared: "the device cannot be isolated from another PCI function",
+        .becauseDeviceStays: "a running guest cannot change to another device",
+        .becauseDeviceTaken: "another virtual machine uses the device",
+        .cannotGiveDevice: "cannot provide the device {device}, because {reason}",
+        .deviceAddressNamed: """
+        The device at {address} of server {server} already has the name {device}. => Use that name, or take the server out of it[: `ovm \
+        device set {device} --remove-server {server}`].
+        """,
+        .deviceAddressUnusable: """
+        Server {server} cannot give away a device at {address}, because {reason}. => Choose a free one among its devices[: `ovm server \
+        devices {server}`].
+        """,
+        .deviceAskedFor: """
+        Virtual machine {vm} asks for the device {device}. => Stop the machine, and take the device from it[: `ovm vm set {vm} --device \
+        none`].
+        """,
+        .deviceBindsGuest: """
+        Virtual machine {vm} uses the device {device} of its server. So it cannot migrate, be suspended, or get a snapshot with memory. \
+        => Stop the machine instead[: `ovm vm stop {vm}`]. It can start on each server that has the device.
+        """,
+        .deviceExists: "The device {device} already exists. => Choose another name, or change that device[ with `ovm device set`].",
+        .deviceHeld: """
+        The change would take the device {device} from virtual machine {vm}, which uses it now. => Stop the machine first[: `ovm vm stop \
+        {vm}`].
+        """,
+        .deviceIsUnavailable: "No guest can get it, because {reason}.",
+        .deviceLimitReached: "The pool has reached its limit of {limit} devices. => Delete one[ with `ovm device delete`].",
+        .deviceListInvalid: "A virtual machine can have at most {limit} devices, and each of them only once. => Shorten the list.",
+        .deviceNameInvalid: """
+        The name of a device is not valid. => Use 1 to 63 characters (A-Z a-z 0-9 . _ -), and begin with a letter or a digit. The name \
+        "none" is reserved.
+        """,
+        .devicePreventsProtection: """
+        No two servers have all its devices ({devices}). => An administrator can add those of a second server[ with `ovm device set`].
+        """,
+        .deviceRefused: "Virtual machine {vm} cannot have the device {device}, because {reason}. {remedy}",
+        .deviceServerTwice: "The request names server {server} twice. => Give each device of a server its own name.",
+        .deviceWasDeleted: "Device {device} was deleted.",
+        .deviceWasSet: """
+        Device {device} was {isNew?created|changed}. {locations?It is at {locations}|No server has it}. {groups?It is granted to \
+        {groups}|It is granted to no group}.{root? Its device model may run as root.}
+        """,
+        .fixMemoryForDevice: """
+        => Give the memory and its maximum the same size while the machine is off[: `ovm vm set {vm} --memory SIZE --maxmem SIZE`].
+        """,
+        .noSuchDevice: "There is no device {device}. => Look at the list of devices[: `ovm device ls`].",
+        .stopHolderOfDevice: "=> Stop the machine that uses the device[. `ovm device show {device}` names it, if you may see it].",
+        .useOtherTypeForDevice: "=> Use a machine of the type hvm, or do without the device[: `ovm vm set {vm} --device none`].",
+    ]
+}
