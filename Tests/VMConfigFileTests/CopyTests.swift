@@ -43,4 +43,12 @@ struct CopyTests {
         #expect(some.freeDisk == "xvdd")
         #expect(try settings("name = 'a'; disk = [\(devices)]\n").freeDisk == nil)
     }
+
+    @Test("a copy does not ask for the named devices of its original")
+    func leavesDevices() throws {
+        let original = try settings("name = 'a'\npool_devices = ['dongle', 'card']\n")
+
+        #expect(original.poolDevices == ["dongle", "card"])
+        #expect(original.copied(as: "b").poolDevices.isEmpty)
+    }
 }

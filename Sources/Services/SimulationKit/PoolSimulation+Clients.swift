@@ -105,6 +105,8 @@ extension PoolSimulation {
         guard server.isRunning else { return }
         if let command = networks.next(settings.workload.networkMillionths, in: checks.reference) { submit(command, to: server) }
         guard server.isRunning else { return }
+        if let command = passthrough.next(settings.workload.passthroughMillionths, in: checks.reference) { submit(command, to: server) }
+        guard server.isRunning else { return }
         if let export = exports.next(settings.workload.exportMillionths, in: checks.reference) { submit(export, to: server) }
         guard server.isRunning else { return }
         if random.happens(200_000) {

@@ -5,7 +5,8 @@ import SimulatedHost
 extension PoolSimulation {
     /// Creates the hypervisor of a server. It runs in true time, not by the server's clock.
     func newHost() -> SimulatedHostModel {
-        let capacity = SimulatedCapacity(memory: Mebibytes(8_192), reserve: Mebibytes(512), processors: 8)
+        var capacity = SimulatedCapacity(memory: Mebibytes(8_192), reserve: Mebibytes(512), processors: 8)
+        if settings.workload.passthroughMillionths > 0 { capacity.devices = RandomPassthrough.cards }
         var durations = SimulatedDurations(
             create: SimulatedSpan(.milliseconds(5), .milliseconds(400)), unpause: SimulatedSpan(.microseconds(500), .milliseconds(20)),
             shutdown: SimulatedSpan(.microseconds(500), .milliseconds(20)), destroy: SimulatedSpan(.milliseconds(1), .milliseconds(100)),
@@ -31,6 +32,9 @@ extension PoolSimulation {
     /// Sends a request to the host. The delay is short, but sometimes the agent dies before the request arrives.
     func ask(_ operation: DomainOperation, _ id: DomainOperationID, on server: SimulatedServer) {
         mirrors.follow(operation)
+        if settings.workload.passthroughMillionths > 0, let sentence = passthrough.fault(of: operation, beside: server.host.domainReports) {
+            violated(sentence)
+        }
         let delay: ClosedRange<Int64> = random.happens(50_000) ? 1_000_000...200_000_000 : 10_000...1_000_000
         queue.add(
             .hostRequest(server.id, boot: server.host.boot, run: server.run, id, operation), at: now + random.nanoseconds(delay))

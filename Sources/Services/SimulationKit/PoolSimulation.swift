@@ -35,6 +35,7 @@ package final class PoolSimulation {
     lazy var restores = RandomRestores(seed: settings.seed)
     private(set) lazy var backups = SimulatedBackups(self)
     lazy var networks = RandomNetworks(seed: settings.seed)
+    lazy var passthrough = RandomPassthrough(seed: settings.seed)
     lazy var exports = RandomExports(seed: settings.seed)
     let coding = WireStateSnapshotCoding()
     let pool: PoolID

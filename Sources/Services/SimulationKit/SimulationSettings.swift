@@ -168,6 +168,8 @@ package struct SimulationWorkload: Hashable, Sendable {
     package var exportMillionths = 0
     /// The share of requests that come with a further one about a network or its machines, in millionths.
     package var networkMillionths = 0
+    /// The same for PCI devices and their machines.
+    package var passthroughMillionths = 0
     /// Whether further clients move the disks of writing guests.
     package var movesDisks = false
     /// Whether the seed chooses the kinds of the repositories. Otherwise they are folders.

@@ -65,6 +65,7 @@ struct SimulateCommand: AsyncParsableCommand {
         settings.workload.snapshotMillionths = 60_000
         settings.workload.backupMillionths = 200_000
         settings.workload.networkMillionths = 200_000
+        settings.workload.passthroughMillionths = 100_000
         settings.workload.restoreMillionths = 60_000
         settings.workload.movesDisks = moves
         settings.workload.variesStorage = storage

@@ -57,18 +57,24 @@ struct PoolCopy {
         server.coder.original = state
         server.clock.wallOffset = (state.poolTime.milliseconds - server.clock.time(at: 0).wall.milliseconds) * 1_000_000
         // The pool decides by the real facts. The host only has to accept that.
-        let capacity = SimulatedCapacity(
+        var capacity = SimulatedCapacity(
             memory: SimulatedHostLimits.memory, bridges: facts.bridges,
             storageRoots: [StorageRoot(path: "/", isShared: true, capacity: .zero)])
+        capacity.devices = facts.devices
         let atOnce = SimulatedSpan(.zero)
         server.host = SimulatedHostModel(
             capacity: capacity, durations: SimulatedDurations(create: atOnce, unpause: atOnce), boot: boot, seed: real.id.number,
             now: MonotonicInstant(nanoseconds: 0))
         for machine in state.machines(on: real.id).compactMap({ state.machines[$0] }) {
             guard let placement = machine.placement, placement.isStarted else { continue }
-            let specification = DomainSpecification(
+            var specification = DomainSpecification(
                 ownership: DomainOwnership(pool: pool.pool, machine: machine.id, epoch: placement.epoch), name: machine.domainName,
                 uuid: machine.uuid, configuration: "", requirements: machine.requirements)
+            specification.devices = state.devices.assigned(to: machine).filter { device in
+                facts.devices.contains { $0.address == device.address && $0.product == device.product && $0.obstacle == nil }
+            }
+            // A guest keeps running after its device was unplugged.
+            specification.requirements.devices = specification.devices.map(\.name)
             pool.begin(.createPaused(specification), on: server, for: nil)
         }
     }

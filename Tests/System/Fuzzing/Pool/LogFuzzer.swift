@@ -27,6 +27,7 @@ package struct LogFuzzer: Sendable {
         settings.workload.movesDisks = true
         for share in [
             \SimulationWorkload.snapshotMillionths, \.restoreMillionths, \.backupMillionths, \.exportMillionths, \.networkMillionths,
+            \.passthroughMillionths,
         ] {
             settings.workload[keyPath: share] = 40_000
         }

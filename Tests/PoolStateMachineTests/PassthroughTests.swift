@@ -1,0 +1,183 @@
+import Placement
+import PoolModel
+import PoolStateMachine
+import Testing
+
+extension PoolScene {
+    /// Three servers with a card each. Those of the given servers have the name `card`.
+    fileprivate static func withCard(on servers: [ServerID]) throws -> PoolScene {
+        var scene = try PoolScene.protected()
+        for server in [one, two, three] { try scene.plug(into: server) }
+        scene.apply(.device(name: "card", .create(card(on: servers))))
+        return scene
+    }
+
+    fileprivate static func card(on servers: [ServerID], at address: String = "03:00.0") -> PoolDeviceChange {
+        var change = PoolDeviceChange()
+        change.locations = servers.map { PoolDeviceChange.Location(server: .numbered($0), address: DeviceAddress(address)) }
+        return change
+    }
+
+    fileprivate mutating func plug(into id: ServerID, product: UInt16 = 1, obstacle: DeviceObstacle? = nil) throws {
+        let server = try #require(state.servers[id])
+        let address = try #require(DeviceAddress("0000:03:00.0"))
+        var facts = try #require(server.facts)
+        facts.devices = [HostDevice(address: address, product: DeviceProduct(vendor: 1, product: product), label: "", obstacle: obstacle)]
+        apply(.serverFacts(server: id, session: server.session, facts), by: .server(id))
+    }
+
+    fileprivate mutating func askingForCard(_ name: String) throws -> VirtualMachineID {
+        var definition = try Self.definition(name)
+        definition.requirements.devices = ["card"]
+        apply(.createMachine(definition))
+        let created = state.machine(named: definition.name)
+        return try #require(created).id
+    }
+
+    fileprivate mutating func runningWithCard(_ name: String) throws -> VirtualMachineID {
+        let id = try askingForCard(name)
+        try start(id)
+        observe(id, .running)
+        return id
+    }
+
+    fileprivate mutating func refuses(
+        _ command: PoolCommand, with part: Message, by principal: Principal = PoolScene.root, at place: SourceLocation = #_sourceLocation
+    ) {
+        let outcome = apply(command, by: principal)
+        let message: Message = if case .refused(let refusal) = outcome { refusal.message } else { .empty }
+        #expect(message.includes(part), "\(outcome)", sourceLocation: place)
+    }
+}
+
+@Suite("PCI and USB devices")
+struct PassthroughTests {
+    @Test("an address has one spelling, and is no path")
+    func readsAddresses() {
+        #expect(DeviceAddress("0A:1f.7")?.text == "0000:0a:1f.7")
+        #expect(DeviceAddress("1-2.4")?.bus == .usb)
+        for text in ["", "1-02", "1-+2", "1-2.", "1-2/..", "03:20.0", "03:00.8", "1-2:1.0"] { #expect(DeviceAddress(text) == nil) }
+    }
+
+    @Test("each server gives its device to one machine, until that domain is gone")
+    func givesOnce() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let first = try scene.runningWithCard("a")
+        let second = try scene.askingForCard("b")
+
+        try scene.stop(first, force: true)
+        scene.refuses(.startMachine(second), with: .becauseDeviceTaken)
+        scene.observe(first, .stopped(.requested, cause: .empty))
+        try scene.start(second)
+
+        let machine = try #require(scene.state.machines[second])
+        #expect(machine.placement?.server == PoolScene.two)
+        #expect(scene.state.devices.assigned(to: machine).map(\.address.text) == ["0000:03:00.0"])
+        #expect(scene.state.inconsistency == nil)
+    }
+
+    @Test("another product, or a use by Domain-0, prevents the start")
+    func checksEachStart() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try scene.askingForCard("a")
+
+        try scene.plug(into: PoolScene.two, product: 2)
+        scene.refuses(.startMachine(machine), with: .becauseDeviceDiffers(product: "0001:0002"))
+        try scene.plug(into: PoolScene.two, obstacle: .usedByDomain0)
+        scene.refuses(.startMachine(machine), with: .becauseDeviceInDomain0)
+        scene.refuses(.device(name: "card", .change(PoolScene.card(on: [PoolScene.two]))), with: .becauseDeviceInDomain0)
+    }
+
+    @Test("a guest and its device stay together, and an evacuation says so")
+    func bindsGuest() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try scene.runningWithCard("a")
+
+        scene.refuses(.migrateMachine(machine, MigrationRequest()), with: .deviceBindsGuest)
+        scene.refuses(.suspendMachine(machine), with: .deviceBindsGuest)
+        scene.refuses(.device(name: "card", .change(PoolScene.card(on: [PoolScene.two], at: ""))), with: .deviceHeld)
+        scene.refuses(.device(name: "card", .delete), with: .deviceAskedFor)
+        scene.refuses(.device(name: "twin", .create(PoolScene.card(on: [PoolScene.two]))), with: .deviceAddressNamed)
+
+        let server = try #require(scene.state.servers[PoolScene.two])
+        let plan = PoolView(scene.state, seenBy: .everything).evacuationPlan(of: server)
+        #expect(plan?.staying.map(\.cause.code) == [Message.deviceBindsGuest.code])
+    }
+
+    @Test("a second device protects the machine, and is room only while it is free")
+    func protects() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try scene.runningWithCard("a")
+        #expect(scene.protection(of: machine) == .off)
+
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three]))))
+        scene.confirm(PoolScene.two)
+        #expect(scene.protection(of: machine) == .on && scene.state.roomForOneFailure().hasRoom)
+
+        var full = scene
+        _ = try full.runningWithCard("b")
+        let refusals = full.state.roomForOneFailure().servers.flatMap(\.misfits).compactMap(\.refusal)
+        #expect(refusals == [.device("card", .taken), .device("card", .taken)])
+
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three], at: ""))))
+        #expect(scene.protection(of: machine) == .off)
+    }
+
+    @Test("a group needs the grant at each start, and only an administrator needs none")
+    func checksGrants() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try scene.askingForCard("a")
+        let lab = try PoolScene.group("lab")
+        scene.apply(.createGroup(GroupDefinition(name: lab, quota: GroupQuota())))
+        scene.apply(.createAccount(AccountDefinition(name: "mark", role: .manager, token: PoolScene.digest(77))))
+        let account = try #require(scene.state.account(named: "mark"))
+        let manager = Principal.operator(name: "mark", account: account.id, token: nil)
+        var own = try PoolScene.definition("b", disks: [])
+        own.requirements.devices = ["card"]
+        let entry = PoolCommand.machine(.numbered(machine), .assign(owner: nil, group: .named(lab)))
+        var change = PoolDeviceChange()
+        change.groups.added = [.named(lab)]
+
+        scene.refuses(.createMachine(own), with: .becauseDeviceNotGranted, by: manager)
+        expectRefused(scene.apply(.device(name: "card", .change(change)), by: manager), .notAllowed)
+        scene.refuses(entry, with: .becauseDeviceNotGranted)
+        scene.apply(.device(name: "card", .change(change)))
+        scene.apply(entry)
+        change.groups = ListChange(removed: [.named(lab)])
+        var running = scene
+        try running.start(machine)
+        running.refuses(.device(name: "card", .change(change)), with: .deviceHeld)
+        scene.apply(.device(name: "card", .change(change)))
+        scene.refuses(.startMachine(machine), with: .becauseDeviceNotGranted)
+        #expect(PoolView(scene.state, seenBy: .some(account: account.id, groups: [])).devices.isEmpty)
+    }
+
+    @Test("a saved change does not take the device of another machine at a reboot")
+    func checksSavedChange() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        _ = try scene.runningWithCard("a")
+        let id = try scene.runMachine("b", on: PoolScene.two)
+        var machine = try #require(scene.state.machines[id])
+        var needs = machine.requirements
+        needs.devices = ["card"]
+        machine.configuration = "name = 'b'\nmemory = 1000\n"
+        machine.nextStart = NextStart(configuration: machine.configuration, requirements: needs, epoch: machine.epoch)
+
+        let obstacle = PoolView(scene.state, seenBy: .everything).obstacleToNextStart(of: machine)
+
+        #expect(obstacle?.includes(.becauseDeviceTaken) == true)
+    }
+
+    @Test("an hvm machine needs the consent to root and all its memory, and a pvh machine gets no device")
+    func checksType() throws {
+        let scene = try PoolScene.withCard(on: [PoolScene.two])
+        var device = try #require(scene.state.devices["card"])
+        var needs = MachineRequirements(domainType: .hvm, memory: Mebibytes(64), virtualCPUs: 1, maximumMemory: Mebibytes(128))
+
+        #expect(device.refusal(of: needs) == .needsRoot)
+        device.allowsRoot = true
+        #expect(device.refusal(of: needs) == .needsWholeMemory)
+        needs.domainType = .pvh
+        #expect(device.refusal(of: needs) == .needsOtherType)
+    }
+}
