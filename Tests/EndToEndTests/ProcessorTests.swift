@@ -3,7 +3,7 @@ import Testing
 
 @Suite("A server whose CPUs lack features joins with a warning")
 struct ProcessorTests {
-    @Test("the dry run and the join name the missing features, and the pool shows them")
+    @Test("the dry run and the join name the missing features; after a reboot, a machine migrates to the older server")
     func warns() throws {
         let scene = try ProgramScene()
         try #require(try BootstrapTests.bootstrap(scene, "a").status == 0)
@@ -13,6 +13,16 @@ struct ProcessorTests {
         scene.agent = try scene.start("agent", "run", "--data", alpha, "--log-level", "error")
         let pool = "\(alpha)/pool.json"
         try scene.eventually("the pool") { try scene.run("pool", "master", "--pool", pool).status == 0 }
+        func vm(_ words: String..., status: Int = 0) throws -> String {
+            let done = try scene.run(["vm"] + words + ["--pool", pool])
+            try #require(Int(done.status) == status, "\(words): \(done.output)\(done.errors)")
+            return done.output + done.errors
+        }
+        let file = "\(scene.folder)/web.cfg"
+        try "name = 'web'\ntype = 'pvh'\nkernel = '/boot/vmlinuz'\nmemory = 256\n".write(toFile: file, atomically: true, encoding: .utf8)
+        try scene.eventually("alpha's CPUs") { try scene.run("server", "show", "alpha", "--pool", pool).output.contains("CPU features") }
+        _ = try vm("create", "-f", file)
+        _ = try vm("start", "web")
         let made = try scene.run("pool", "token", "create", "--pool", pool)
         let token = try #require(made.output.split(whereSeparator: \.isWhitespace).map(String.init).first { $0.hasPrefix("ovm1.") })
         try FileManager.default.createDirectory(
@@ -31,12 +41,11 @@ struct ProcessorTests {
         let checked = try scene.run(join + ["--dry-run", "--token-file", secret])
         let joined = try scene.run(join, input: "\(token)\n")
 
-        let warning =
-            "warning: Virtual machines that start on alpha cannot migrate live to bravo. The CPUs of bravo lack rtm, avx512f, "
+        let warning = "warning: Server bravo lowers the CPU baseline"
         for outcome in [checked, joined] {
             #expect(outcome.status == 0, "\(outcome.errors)")
-            #expect(outcome.errors.hasPrefix(warning) && outcome.errors.hasSuffix(".\n"), "\(outcome.errors)")
-            #expect(outcome.errors.split(separator: "\n").count == 1, "\(outcome.errors)")
+            #expect(outcome.errors.hasPrefix(warning) && outcome.errors.hasSuffix(": web.\n"), "\(outcome.errors)")
+            #expect(outcome.errors.split(separator: "\n").count == 2 && outcome.errors.contains("rtm, avx512f"), "\(outcome.errors)")
         }
         _ = try scene.start("simulated-host", "--data", bravo)
         try scene.eventually("the second host") { FileManager.default.fileExists(atPath: "\(bravo)/simulated.sock") }
@@ -47,5 +56,15 @@ struct ProcessorTests {
         #expect(shown.contains("16, 1 socket of 8 cores of 2 threads, 1 NUMA node"), "\(shown)")
         let listed = try scene.run("server", "ls", "-o", "wide", "--pool", pool).output
         #expect(listed.contains("CPU") && listed.contains("Older"), "\(listed)")
+
+        #expect(try vm("migrate", "web", "--to", "bravo", status: 1).contains("avx512f"))
+        #expect(try vm("explain", "web").contains("avx512f"))
+        _ = try vm("reboot", "web", "--force")
+        // The simulated host of bravo would refuse a guest with a feature that it lacks.
+        _ = try vm("migrate", "web", "--to", "bravo")
+        _ = try vm("migrate", "web", "--to", "alpha")
+        #expect(try vm("set", "web", "--cpu", "host", "--at-next-start").contains("After a start on alpha, web cannot migrate."))
+        _ = try vm("reboot", "web", "--force")
+        #expect(try vm("migrate", "web", "--to", "bravo", status: 1).contains("avx512f"))
     }
 }

@@ -278,7 +278,7 @@ struct FilterTests {
             try server(3, "gamma", try facts("A", 0b0001)), try server(4, "delta", try facts("B", 0b1001)), try server(5, "epsilon", nil),
         ]
         let place = SavedStatePlace(
-            server: ServerID(1), name: try #require(ServerName("alpha")), root: "/OVS", processor: try facts("A", 0b1001))
+            server: ServerID(1), name: try #require(ServerName("alpha")), root: "/OVS", processor: try facts("A", 0b1001).guest(.pv))
 
         let verdicts = PlacementPlanner.decide(
             PlacementQuestion(

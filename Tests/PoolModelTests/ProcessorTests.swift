@@ -45,7 +45,7 @@ struct ProcessorTests {
 
         #expect(
             new.lacking(in: old) == [
-                "3dnowpf", "xsavec", "xgetbv1", "xsaves", "rtm", "avx512f", "avx512dq", "rdseed", "adx", "smap", "clflushopt", "clwb",
+                "3dnowprefetch", "xsavec", "xgetbv1", "xsaves", "rtm", "avx512f", "avx512dq", "rdseed", "adx", "smap", "clflushopt", "clwb",
                 "avx512cd", "avx512bw", "avx512vl", "pku",
             ])
         #expect(old.lacking(in: new) == [])
@@ -61,12 +61,13 @@ struct ProcessorTests {
         let names = all.lacking(in: least)
 
         let never: Set = [
-            "fpu", "apic", "psn", "ds", "htt", "tm", "ia64", "pbe", "monitor", "vmx", "smx", "est", "x2apic", "osxsave", "hyper", "cmp",
+            "fpu", "apic", "psn", "ds", "htt", "tm1", "ia64", "pbe", "monitor", "vmx", "smx", "eist", "x2apic", "osxsave", "hypervisor",
+            "cmp-legacy",
             "svm", "osvw", "ibs", "skinit", "topoext", "sgx", "hle", "mpx", "pqm", "ospke", "cet-ss", "movdiri", "itsc", ".",
         ]
         #expect(never.intersection(names) == [])
-        #expect(names.count == 97 && Set(names).count == names.count)
-        for expected in ["vme", "acpi", "ss", "sse3", "pcid", "avx", "rdrnd", "nx", "lm", "lahf_lm", "xsaves", "fsgsbase", "rdpid"] {
+        #expect(names.count == 99 && Set(names).count == names.count)
+        for expected in ["vme", "acpi", "ss", "sse3", "pcid", "avx", "rdrand", "nx", "lm", "lahf-lm", "xsaves", "fsgsbase", "rdpid"] {
             #expect(names.contains(expected), "\(expected)")
         }
     }
@@ -75,12 +76,12 @@ struct ProcessorTests {
     func leavesOutUnknown() throws {
         let eight = try #require(ProcessorFeatures(words: Array(repeating: .max, count: 8)))
         let one = try #require(ProcessorFeatures(words: [.max]))
-        let ten = try #require(ProcessorFeatures(words: Array(repeating: .max, count: 10)))
-        let tenWithout = try #require(ProcessorFeatures(words: Array(repeating: .max, count: 8) + [0, 0]))
+        let long = try #require(ProcessorFeatures(words: Array(repeating: .max, count: 21)))
+        let longWithout = try #require(ProcessorFeatures(words: Array(repeating: .max, count: 19) + [0, 0]))
 
         #expect(eight.lacking(in: one) == [])
         #expect(eight.lacking(in: .unknown) == [] && ProcessorFeatures.unknown.lacking(in: eight) == [])
-        #expect(ten.lacking(in: tenWithout) == [])
+        #expect(long.lacking(in: longWithout) == [])
     }
 
     @Test("a gap consists of missing features or another maker; unknown CPUs have no gap")

@@ -215,6 +215,28 @@ struct MachineSnapshotTests {
         #expect(scene.snapshots.map(\.name.text) == ["kept"] && scene.state.volumes.count == 4)
     }
 
+    @Test("a rollback to a snapshot with memory brings the CPU features of that guest back")
+    func keepsFeatures() throws {
+        var scene = try Scene()
+        for server in scene.state.activeServers { try scene.pool.scene.offer(7, on: server.id) }
+        try scene.run()
+        scene.pool.scene.apply(.suspendMachine(scene.id))
+        scene.pool.scene.observe(scene.id, .suspended)
+        scene.pool.scene.observe(scene.id, .stopped(.requested, cause: .empty))
+        let snapshot = try scene.take("first") { $0.hasMemory = true }
+        scene.ask(.resume)
+        scene.pool.scene.observe(scene.id, .running)
+        try scene.pool.scene.stop(scene.id, force: true)
+        scene.pool.scene.observe(scene.id, .stopped(.requested, cause: .empty))
+        for server in scene.state.activeServers { try scene.pool.scene.offer(3, on: server.id) }
+
+        _ = try scene.rollBack(to: snapshot)
+        scene.finishJobs()
+
+        #expect(scene.pool.scene.features(of: scene.id) == [7])
+        expectRefused(scene.ask(.resume), .noServerFits)
+    }
+
     @Test("a machine resumes after a snapshot with memory, also if the copy fails", arguments: [false, true])
     func resumes(isFailing: Bool) throws {
         var scene = try Scene()

@@ -127,6 +127,19 @@ struct ProcessorRoundTripTests {
         #expect(Set(states.map(\.digest)).count == states.count)
     }
 
+    @Test("the features for guests, the CPU of a guest and the choice of a machine are kept")
+    func roundTripsBaseline() throws {
+        var facts = try Self.processor()
+        facts.pvOffer = FeatureOffer(standard: try #require(ProcessorFeatures(words: [1])), maximum: facts.features)
+        facts.hvmOffer = FeatureOffer(standard: .unknown, maximum: .unknown)
+        let saved = SavedState(server: ServerID(1), epoch: PlacementEpoch(1), root: nil, processor: facts.guest(.pv))
+        let needs = MachineRequirements(domainType: .pv, memory: Mebibytes(64), virtualCPUs: 1, processorMode: .host)
+
+        #expect(try WireProcessor(facts).model() == facts)
+        #expect(try WireSavedState(saved).model() == saved)
+        #expect(try WireRequirements(needs).model() == needs)
+    }
+
     @Test("CPUs outside the limits are refused, and missing ones are accepted")
     func refuses() throws {
         let good = WireProcessor(try Self.processor())

@@ -175,6 +175,7 @@ struct SpecificationDocument: Codable, Sendable {
     let newImageSize: Int
     let savedState: SavedStateDocument?
     let devices: String?
+    let features: String?
 
     struct InterfaceDocument: Codable, Sendable {
         let bridge: String
@@ -197,6 +198,7 @@ struct SpecificationDocument: Codable, Sendable {
         newImageSize = requirements.newImageSize.count
         savedState = specification.savedState.map { SavedStateDocument($0) }
         devices = SimulatedHostModel.deviceText(of: specification)
+        features = specification.processorFeatures?.text
     }
 
     func specification() throws(DocumentFault) -> DomainSpecification {
@@ -209,6 +211,8 @@ struct SpecificationDocument: Codable, Sendable {
         else {
             throw DocumentFault("the domain's memory, saved state size, CPU count or network rate is invalid")
         }
+        let wanted = features.flatMap { ProcessorFeatures($0) }
+        guard wanted != nil || features == nil else { throw DocumentFault("the CPU features of a domain are malformed") }
         let requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(memory), virtualCPUs: virtualCPUs,
             interfaces: interfaces.map {
@@ -217,7 +221,7 @@ struct SpecificationDocument: Codable, Sendable {
             maximumVirtualCPUs: maximumVirtualCPUs)
         return DomainSpecification(
             ownership: try ownership.ownership(), name: name, uuid: uuid, generationID: generationID.flatMap { UniqueIdentifier($0) },
-            configuration: devices ?? "", requirements: requirements, savedState: try savedState?.savedState())
+            configuration: devices ?? "", requirements: requirements, savedState: try savedState?.savedState(), processorFeatures: wanted)
     }
 }
 

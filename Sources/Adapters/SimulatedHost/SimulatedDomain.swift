@@ -26,6 +26,8 @@ struct SimulatedDomain: Hashable, Sendable {
     var extraPauses = 0
     /// Whether a lease holder has paused the domain.
     var isHeld = false
+    /// The CPU features that the guest has found at its boot.
+    var features = ProcessorFeatures.unknown
     /// The path of the memory dump.
     var dump: String?
 

@@ -13,10 +13,11 @@ package struct TravellingDomain: Hashable, Sendable {
     package let hasRun: Duration
     /// The requested end of the guest, which the guest has not carried out yet.
     package let endAsked: DomainEnd?
+    package let features: ProcessorFeatures
 
     package init(
         name: String, uuid: UniqueIdentifier, memory: Mebibytes, virtualCPUs: Int, disks: Int, interfaces: Int, hasRun: Duration,
-        endAsked: DomainEnd?
+        endAsked: DomainEnd?, features: ProcessorFeatures = .unknown
     ) {
         self.name = name
         self.uuid = uuid
@@ -26,6 +27,7 @@ package struct TravellingDomain: Hashable, Sendable {
         self.interfaces = interfaces
         self.hasRun = hasRun
         self.endAsked = endAsked
+        self.features = features
     }
 }
 
@@ -43,6 +45,9 @@ extension SimulatedHostModel {
     /// Whether this operation waits for a domain from another host. One that hangs does not wait yet.
     package func awaitsDomain(_ id: DomainOperationID) -> Bool { arrivals[id] != nil }
 
+    /// The CPU features that the guest of a domain has. Nil without such a domain.
+    package func features(of domain: UInt32) -> ProcessorFeatures? { domains[domain]?.features }
+
     /// Passes the domain from another host to the operation that receives it. Nothing happens if this operation has ended.
     package mutating func deliver(_ travelling: TravellingDomain, to id: DomainOperationID, now: MonotonicInstant) {
         guard let arrival = arrivals.removeValue(forKey: id) else { return }
@@ -50,8 +55,14 @@ extension SimulatedHostModel {
             takeDown(arrival.domain, at: now)
             return complete(id, .failed(cause: SimulatedRefusal.anotherDomainCame.message))
         }
+        // Xen would accept the guest, and the guest would crash at its next use of the feature.
+        if let missing = travelling.features.lacking(in: capacity.processor.features).first {
+            takeDown(arrival.domain, at: now)
+            return complete(id, .failed(cause: "The guest uses the CPU feature \(missing), which this host lacks."))
+        }
         runs[arrival.domain] = SimulatedRun(former: travelling.hasRun)
         domains[arrival.domain]?.endAsked = travelling.endAsked
+        domains[arrival.domain]?.features = travelling.features
         steps.add(
             .effect(id, .finishReceiving(domain: arrival.domain), answer: arrival.answer, answerDelay: arrival.answerDelay),
             at: now + arrival.length)
@@ -98,7 +109,7 @@ extension SimulatedHostModel {
                 TravellingDomain(
                     name: domain.name, uuid: domain.uuid, memory: domain.memory, virtualCPUs: domain.virtualCPUs,
                     disks: requirements?.diskPaths.count ?? 0, interfaces: requirements?.interfaces.count ?? 0,
-                    hasRun: runs[number]?.length(at: instant) ?? .zero, endAsked: domain.endAsked)))
+                    hasRun: runs[number]?.length(at: instant) ?? .zero, endAsked: domain.endAsked, features: domain.features)))
     }
 
     private mutating func suspendToSend(_ domain: SimulatedDomain, at instant: MonotonicInstant) {

@@ -123,9 +123,10 @@ extension SimulatedHostModel {
         state: DomainState,
         isBuilding: Bool
     ) -> SimulatedDomain {
-        let domain = SimulatedDomain(
+        var domain = SimulatedDomain(
             number: nextDomain, name: name, uuid: uuid, memory: memory, virtualCPUs: virtualCPUs, specification: specification,
             state: state, isBuilding: isBuilding)
+        domain.features = capacity.processor.features.levelled(with: specification?.processorFeatures ?? .unknown)
         nextDomain += 1
         domains[domain.number] = domain
         return domain

@@ -42,6 +42,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
     let nanoseconds: Int64
     /// The requested end of the guest: `powerOff` or `reboot`.
     let endAsked: String?
+    let features: String?
 
     init(_ domain: TravellingDomain) {
         name = domain.name
@@ -52,6 +53,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
         interfaces = domain.interfaces
         nanoseconds = domain.hasRun.wholeNanoseconds
         endAsked = domain.endAsked?.rawValue
+        features = domain.features.text
     }
 
     func domain() throws(DocumentFault) -> TravellingDomain {
@@ -59,12 +61,12 @@ struct TravellingDocument: Codable, Hashable, Sendable {
             throw DocumentFault("the name or the UUID of a domain is malformed")
         }
         guard (0...SimulatedHostLimits.memory.count).contains(memory), (0...65_536).contains(virtualCPUs), disks >= 0, interfaces >= 0,
-            nanoseconds >= 0
+            nanoseconds >= 0, let features = ProcessorFeatures(features ?? "")
         else { throw DocumentFault("the data is damaged") }
         let end = endAsked.map { DomainEnd(rawValue: $0) }
         if case .some(nil) = end { throw DocumentFault("the data is damaged") }
         return TravellingDomain(
             name: name, uuid: uuid, memory: Mebibytes(memory), virtualCPUs: virtualCPUs, disks: disks, interfaces: interfaces,
-            hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil)
+            hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil, features: features)
     }
 }

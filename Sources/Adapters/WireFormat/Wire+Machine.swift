@@ -137,6 +137,7 @@ extension WireMachinePlacement {
         session = placement.session.number
         isConfirmed = placement.isConfirmed
         isFrozen = placement.isFrozen
+        if let known = placement.processor { processor = WireGuestProcessor(known) }
         switch placement.protection {
         case .off: break
         case .wanted(let since): protectionWantedSince = since.number
@@ -170,6 +171,7 @@ extension WireMachinePlacement {
             domain: try domainModel(), order: hasOrder ? try order.model() : nil)
         placement.isConfirmed = isConfirmed
         placement.isFrozen = isFrozen
+        if hasProcessor { placement.processor = try processor.model() }
         switch protection {
         case .protectionWantedSince(let index)?: placement.protection = .wanted(since: LogIndex(index))
         case .isProtected?: placement.protection = .on

@@ -11,6 +11,8 @@ extension WireProcessor {
         threadsPerCore = Int64(facts.threadsPerCore)
         nodes = Int64(facts.nodes)
         features = facts.features.words
+        if let offer = facts.pvOffer { pvOffer = WireFeatureOffer(offer) }
+        if let offer = facts.hvmOffer { hvmOffer = WireFeatureOffer(offer) }
         liveDomainTypes = facts.liveDomainTypes.map(\.rawValue)
     }
 
@@ -22,7 +24,39 @@ extension WireProcessor {
             threadsPerCore: try WireField.amount(threadsPerCore, "processor.threads_per_core"),
             nodes: try WireField.amount(nodes, "processor.nodes"), features: features,
             liveDomainTypes: try WireField.domainTypes(liveDomainTypes, "processor.live_domain_types"))
-        guard let facts else { throw .outOfRange("processor") }
+        guard var facts else { throw .outOfRange("processor") }
+        if hasPvOffer { facts.pvOffer = try pvOffer.model() }
+        if hasHvmOffer { facts.hvmOffer = try hvmOffer.model() }
         return facts
+    }
+}
+
+extension WireFeatureOffer {
+    init(_ offer: FeatureOffer) {
+        self.init()
+        standard = offer.standard.words
+        maximum = offer.maximum.words
+    }
+
+    func model() throws(WireError) -> FeatureOffer {
+        guard let standard = ProcessorFeatures(words: standard), let maximum = ProcessorFeatures(words: maximum) else {
+            throw .outOfRange("feature_offer")
+        }
+        return FeatureOffer(standard: standard, maximum: maximum)
+    }
+}
+
+extension WireGuestProcessor {
+    init(_ processor: GuestProcessor) {
+        self.init()
+        vendor = processor.vendor
+        features = processor.features.words
+    }
+
+    func model() throws(WireError) -> GuestProcessor {
+        guard let features = ProcessorFeatures(words: features), vendor.utf8.count <= ProcessorFacts.vendorBytes else {
+            throw .outOfRange("guest_processor")
+        }
+        return GuestProcessor(vendor: vendor, features: features)
     }
 }

@@ -6,11 +6,13 @@ extension WireSavedState {
         server = savedState.server.number
         epoch = savedState.epoch.number
         if let root = savedState.root { self.root = root }
+        if let known = savedState.processor { processor = WireGuestProcessor(known) }
     }
 
     func model() throws(WireError) -> SavedState {
         SavedState(
-            server: try WireField.server(server, "savedState.server"), epoch: PlacementEpoch(epoch), root: hasRoot ? root : nil)
+            server: try WireField.server(server, "savedState.server"), epoch: PlacementEpoch(epoch), root: hasRoot ? root : nil,
+            processor: hasProcessor ? try processor.model() : nil)
     }
 }
 

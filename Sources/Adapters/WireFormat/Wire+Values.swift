@@ -216,6 +216,7 @@ extension WireRequirements {
         newImageMebibytes = Int64(requirements.newImageSize.count)
         maximumMebibytes = Int64(requirements.maximumMemory.count)
         maximumVirtualCpus = Int64(requirements.maximumVirtualCPUs)
+        usesHostProcessor = requirements.processorMode == .host
         onPoweroff = requirements.endActions.onPowerOff.rawValue
         onReboot = requirements.endActions.onReboot.rawValue
         onCrash = requirements.endActions.onCrash?.rawValue ?? ""
@@ -236,7 +237,8 @@ extension WireRequirements {
             endActions: MachineEndActions(
                 onPowerOff: try WireField.endAction(onPoweroff), onReboot: try WireField.endAction(onReboot),
                 onCrash: onCrash.isEmpty ? nil : try WireField.endAction(onCrash),
-                onWatchdog: onWatchdog.isEmpty ? nil : try WireField.endAction(onWatchdog)))
+                onWatchdog: onWatchdog.isEmpty ? nil : try WireField.endAction(onWatchdog)),
+            processorMode: usesHostProcessor ? .host : .baseline)
         needs.devices = devices
         return needs
     }

@@ -1,4 +1,4 @@
-/* Hypercalls, mostly of the lease holder, through Xen's libxenctrl. They need neither xenstored nor a lock of libxl.
+/* Hypercalls, mostly of the lease holder, and that for CPU features, through Xen's libxenctrl. They need neither xenstored nor libxl.
  *
  * The library is loaded at run time, by the name that belongs to these headers. The wrappers decide nothing.
  */
@@ -8,6 +8,7 @@
 #pragma clang module import CXenLight
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -47,6 +48,24 @@ static inline bool ovm_xenctrl_open(ovm_xenctrl *_Nonnull xen, const char *_Nonn
     xen->list = dlsym(library, "xc_domain_getinfolist");
     if (open_interface && xen->watchdog && xen->pause && xen->unpause && xen->list) xen->handle = open_interface(&silent, &silent, 0);
     return xen->handle != NULL;
+}
+
+/* Reads a feature set (XEN_SYSCTL_cpu_featureset_*) into `count` words. `name` is libxenguest, which brings libxenctrl along.
+ * False after a failure. A set that this Xen was built without leaves the words as they are.
+ */
+static inline bool ovm_xen_feature_set(const char *_Nonnull name, uint32_t index, uint32_t *_Nonnull words, uint32_t count) {
+    static xentoollog_logger silent = {.vmessage = ovm_log_nothing};
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return false;
+    __typeof__(xc_interface_open) *open_interface = dlsym(library, "xc_interface_open");
+    __typeof__(xc_interface_close) *close_interface = dlsym(library, "xc_interface_close");
+    int (*get)(xc_interface *, uint32_t, uint32_t *, uint32_t *) = dlsym(library, "xc_get_cpu_featureset");
+    xc_interface *handle = open_interface && close_interface && get ? open_interface(&silent, &silent, 0) : NULL;
+    if (handle == NULL) return false;
+    /* ENOBUFS: Xen has filled the words, and has more. */
+    bool is_read = get(handle, index, &count, words) == 0 || errno == ENOBUFS || errno == EOPNOTSUPP;
+    close_interface(handle);
+    return is_read;
 }
 
 /* Timer 0 makes a new timer, and returns its number. 0 seconds free a timer. Negative after a failure. */

@@ -110,6 +110,8 @@ package struct MachineStep: Sendable {
         var placement = MachinePlacement(
             server: server.id, epoch: machine.epoch, session: server.session, domain: .notStarted(origin), order: order)
         placement.isConfirmed = server.isHeard
+        placement.processor =
+            placement.isBooting ? servers.processor(for: machine.requirements, bootingOn: server.id) : machine.processor
         // A restart on the same server keeps the protection.
         placement.protection = machine.placement?.protection ?? .off
         machine.phase = .placed(placement)
@@ -197,6 +199,12 @@ package struct ServerDirectory: Sendable {
     package init(_ servers: [ServerID: Server], hasMaster: Bool = true) {
         self.servers = servers
         self.hasMaster = hasMaster
+    }
+
+    /// The CPU that a guest gets if it boots on this server now. Nil if the server has not reported its CPUs.
+    package func processor(for needs: MachineRequirements, bootingOn server: ServerID) -> GuestProcessor? {
+        let own = servers[server]?.facts?.processor?.guest(needs.domainType)
+        return needs.processorMode == .host ? own : own?.levelled(with: servers.values, as: needs.domainType)
     }
 
     package subscript(id: ServerID) -> ServerView {

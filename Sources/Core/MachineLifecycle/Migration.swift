@@ -44,6 +44,7 @@ extension VirtualMachine {
             MachinePlacement(
                 server: migration.target, epoch: migration.epoch, session: migration.session, domain: .notStarted(.migration),
                 order: PendingOperation(.start, task: task)))
+        step.machine.placement?.processor = former.processor
         let cause = Message.resumingOnTarget(target: to)
         step.proceed(cause: cause)
         step.explain(cause, isNoted: false)

@@ -85,7 +85,7 @@ extension VirtualMachine {
             generationID: generationID, configuration: configuration,
             requirements: requirements,
             savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: domainName, pool: agent.pool) },
-            allowedDiskPaths: agent.allowedDiskPaths)
+            allowedDiskPaths: agent.allowedDiskPaths, processorFeatures: processor?.features)
         specification.devices = agent.devices
         return specification
     }

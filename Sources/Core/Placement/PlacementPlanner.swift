@@ -51,7 +51,9 @@ package enum PlacementPlanner {
         if let sighting = question.sighting { return .refused(.seenOutside(sighting)) }
         if let refusal = refusalOfState(candidate, question) { return .refused(refusal) }
         guard let facts = candidate.facts else { return .refused(.joining) }
-        if let refusal = question.savedState?.refusal(of: candidate.server, facts) { return .refused(refusal) }
+        if let refusal = question.savedState?.refusal(of: candidate.server, facts, question.requirements.domainType) {
+            return .refused(refusal)
+        }
         if let refusal = question.move?.refusal(of: candidate.server, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfDisks(on: candidate.server, at: place, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfFacts(facts, question.requirements, question.disks) { return .refused(refusal) }

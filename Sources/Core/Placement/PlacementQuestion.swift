@@ -135,8 +135,11 @@ package struct MovePlace: Hashable, Sendable {
     package let name: ServerName
     /// The facts of that server.
     package let facts: ServerFacts
+    /// The CPU of the guest. With nil, the guest may have all features of that server.
+    package let processor: GuestProcessor?
 
-    package init(server: ServerID, name: ServerName, facts: ServerFacts) {
+    package init(server: ServerID, name: ServerName, facts: ServerFacts, processor: GuestProcessor? = nil) {
+        self.processor = processor
         self.server = server
         self.name = name
         self.facts = facts
@@ -148,7 +151,8 @@ package struct MovePlace: Hashable, Sendable {
         if let name = question.requirements.devices.first { return .device(name, .guestRuns) }
         if let refusal = other.refusalOfGuest(fromXen: facts.hypervisor, on: name) { return refusal }
         // A running guest keeps using the CPU features that it found at boot.
-        if let processor = facts.processor, let others = other.processor, let gap = processor.gap(to: others) {
+        let type = question.requirements.domainType
+        if let guest = processor ?? facts.processor?.guest(type), let others = other.processor, let gap = guest.gap(to: others, as: type) {
             return .processorDiffers(gap, from: name)
         }
         // Another rule refuses a server without a storage root for the disk.
@@ -183,12 +187,12 @@ package struct SavedStatePlace: Hashable, Sendable {
     package let name: ServerName
     /// The shared storage root that contains the saved state. Nil if the saved state is on that server's own disk.
     package let root: String?
-    /// The CPUs on which the guest ran. Nil if they are unknown.
-    package let processor: ProcessorFacts?
+    /// The CPU of the guest. Nil if it is unknown.
+    package let processor: GuestProcessor?
     /// The version of Xen that this server has now. The saved state is from this version or an older one. Nil if it is unknown.
     package let hypervisor: String?
 
-    package init(server: ServerID, name: ServerName, root: String?, processor: ProcessorFacts? = nil, hypervisor: String? = nil) {
+    package init(server: ServerID, name: ServerName, root: String?, processor: GuestProcessor? = nil, hypervisor: String? = nil) {
         self.server = server
         self.name = name
         self.root = root
@@ -197,12 +201,11 @@ package struct SavedStatePlace: Hashable, Sendable {
     }
 
     /// Returns the reason why a server cannot resume the machine from this saved state. Nil if no reason is known.
-    func refusal(of candidate: ServerID, _ facts: ServerFacts) -> PlacementRefusal? {
-        guard candidate != server else { return root == nil || isReached(facts) ? nil : .savedStateNotReached(self) }
-        guard isReached(facts) else { return .savedStateNotReached(self) }
-        if let hypervisor, let refusal = facts.refusalOfGuest(fromXen: hypervisor, on: name) { return refusal }
-        // A resumed guest keeps using the CPU features that it found at boot.
-        guard let processor, let other = facts.processor, let gap = processor.gap(to: other) else { return nil }
+    func refusal(of candidate: ServerID, _ facts: ServerFacts, _ type: DomainType) -> PlacementRefusal? {
+        guard candidate == server && root == nil || isReached(facts) else { return .savedStateNotReached(self) }
+        if candidate != server, let hypervisor, let refusal = facts.refusalOfGuest(fromXen: hypervisor, on: name) { return refusal }
+        // A resumed guest keeps using the CPU features that it found at boot. Its own server may have lost some of them since.
+        guard let processor, let other = facts.processor, let gap = processor.gap(to: other, as: type) else { return nil }
         return .processorDiffers(gap, from: name)
     }
 

@@ -73,6 +73,8 @@ package struct DomainSpecification: Hashable, Sendable {
     package let allowedDiskPaths: [String]
     /// The devices of this server that `requirements.devices` names. The hypervisor refuses the domain if one is missing here.
     package var devices: [AssignedDevice] = []
+    /// The CPU features of the guest. They count only for a boot, because Xen stores them with the memory. Nil hides no feature.
+    package let processorFeatures: ProcessorFeatures?
 
     /// Whether this domain makes the saved state of placement `epoch` obsolete. It does if it belongs to a later placement and does not
     /// start from that saved state.
@@ -80,7 +82,8 @@ package struct DomainSpecification: Hashable, Sendable {
 
     package init(
         ownership: DomainOwnership, name: VirtualMachineName, uuid: UniqueIdentifier, generationID: UniqueIdentifier? = nil,
-        configuration: String, requirements: MachineRequirements, savedState: SavedStateLocation? = nil, allowedDiskPaths: [String] = []
+        configuration: String, requirements: MachineRequirements, savedState: SavedStateLocation? = nil, allowedDiskPaths: [String] = [],
+        processorFeatures: ProcessorFeatures? = nil
     ) {
         self.ownership = ownership
         self.name = name
@@ -90,6 +93,7 @@ package struct DomainSpecification: Hashable, Sendable {
         self.requirements = requirements
         self.savedState = savedState
         self.allowedDiskPaths = allowedDiskPaths
+        self.processorFeatures = processorFeatures
     }
 }
 

@@ -31,6 +31,8 @@ package struct MachinePlacement: Hashable, Sendable {
     package var formerSize: MachineSize?
     /// The domain that the server has built for the last reboot without a master.
     package var rebootedDomain: UInt32?
+    /// Nil if the server on which the guest booted has not reported its CPUs.
+    package var processor: GuestProcessor?
     package var protection = PlacementProtection.off
     /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it. With the
     /// phase `running`, the holder itself has reported the freeze.

@@ -45,13 +45,14 @@ package struct MachineRequirements: Hashable, Sendable {
     package var endActions: MachineEndActions
     /// The names of the pool's PCI and USB devices that it gets at its start.
     package var devices: [String] = []
+    package var processorMode: ProcessorMode
 
     /// - Parameters:
     ///   - maximumMemory: nil, or a value below `memory`, means `memory`. The same applies to `maximumVirtualCPUs`.
     package init(
         domainType: DomainType, memory: Mebibytes, virtualCPUs: Int, interfaces: [InterfaceRequirement] = [], disks: [MachineDisk] = [],
         newImageSize: Mebibytes = .zero, maximumMemory: Mebibytes? = nil, maximumVirtualCPUs: Int? = nil,
-        endActions: MachineEndActions = MachineEndActions()
+        endActions: MachineEndActions = MachineEndActions(), processorMode: ProcessorMode = .baseline
     ) {
         self.domainType = domainType
         self.memory = memory
@@ -62,6 +63,7 @@ package struct MachineRequirements: Hashable, Sendable {
         self.maximumMemory = max(memory, maximumMemory ?? memory)
         self.maximumVirtualCPUs = max(virtualCPUs, maximumVirtualCPUs ?? virtualCPUs)
         self.endActions = endActions
+        self.processorMode = processorMode
     }
 
     package var diskPaths: [String] { disks.map(\.path) }

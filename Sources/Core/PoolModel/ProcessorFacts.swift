@@ -10,7 +10,11 @@ package struct ProcessorFacts: Hashable, Sendable {
     package let threadsPerCore: Int
     /// The number of NUMA nodes.
     package let nodes: Int
+    /// The features of the hardware.
     package let features: ProcessorFeatures
+    /// The features for pv guests, and those for pvh and hvm guests. Nil if the server does not report them. `features` counts then.
+    package var pvOffer: FeatureOffer?
+    package var hvmOffer: FeatureOffer?
     /// The domain types whose changed memory Xen can log (log-dirty) while they run, in the order of their declaration. Live migration is
     /// impossible without this log.
     package let liveDomainTypes: [DomainType]
@@ -67,17 +71,23 @@ package struct ProcessorFacts: Hashable, Sendable {
         }
     }
 
-    /// Returns the differences that keep a virtual machine from migrating live from these CPUs to `other`. Nil if none is known.
+    package func offer(to type: DomainType) -> FeatureOffer {
+        (type == .pv ? pvOffer : hvmOffer) ?? FeatureOffer(standard: features, maximum: features)
+    }
+
+    /// The CPU of a guest that boots here without the baseline.
+    package func guest(_ type: DomainType) -> GuestProcessor { GuestProcessor(vendor: vendor, features: offer(to: type).standard) }
+
+    /// Returns the differences that keep a guest with all features of these CPUs from migrating to `other`. Nil if none is known.
     package func gap(to other: ProcessorFacts) -> ProcessorGap? {
-        let isOfOtherVendor = !vendor.isEmpty && !other.vendor.isEmpty && vendor != other.vendor
-        let gap = ProcessorGap(features: features.lacking(in: other.features), vendor: isOfOtherVendor ? other.vendor : nil)
-        return gap.features.isEmpty && gap.vendor == nil ? nil : gap
+        guest(.hvm).gap(to: other, as: .hvm) ?? guest(.pv).gap(to: other, as: .pv)
     }
 
     /// The maximum size in bytes, on a disk and on the wire.
     package var listedBytes: Int {
         let fixed = 64
-        return fixed + vendor.utf8.count + model.utf8.count + features.words.count * 5 + liveDomainTypes.count * 5
+        let offered = [pvOffer, hvmOffer].compactMap { $0 }.reduce(0) { $0 + $1.standard.words.count + $1.maximum.words.count + 2 }
+        return fixed + vendor.utf8.count + model.utf8.count + (features.words.count + offered) * 5 + liveDomainTypes.count * 5
     }
 
     private static func isPrintable(_ text: String, within bytes: Int) -> Bool {

@@ -4,7 +4,7 @@ package struct ProcessorFeatures: Hashable, Sendable {
     /// The words in Xen's order. Empty if the server reports none, as an ARM server does.
     package let words: [UInt32]
 
-    /// The maximum number of words. Xen 4.17 reports 8 of its 18.
+    /// The maximum number of words. Xen 4.20 has 19.
     package static let mostWords = 32
 
     package static let unknown = ProcessorFeatures()
@@ -49,69 +49,22 @@ package struct ProcessorFeatures: Hashable, Sendable {
         }.joined(separator: ":")
     }
 
-    /// Returns the features that virtual machines may get here and that `other` lacks. The names are those of `xen-cpuid`, in Xen's order.
-    ///
-    /// Words that only one of the servers reports are ignored. Features that no guest gets by default are ignored too, because they keep no
-    /// guest from migrating.
+    package func has(_ feature: ProcessorFeature) -> Bool { feature.word < words.count && words[feature.word] & feature.mask != 0 }
+
+    /// Returns the names of the capabilities that this set has and `other` lacks, in Xen's order. Words that only one set has are ignored.
     package func lacking(in other: ProcessorFeatures) -> [String] {
-        var names: [String] = []
-        for (word, (here, there)) in zip(words, other.words).enumerated() where word < Self.givenNames.count {
-            let missing = here & ~there
-            guard missing != 0 else { continue }
-            for bit in 0..<32 where missing & (1 << UInt32(bit)) != 0 {
-                if let name = Self.givenNames[word][bit] { names.append(name) }
-            }
-        }
-        return names
+        guard zip(words, other.words).contains(where: { $0.0 & ~$0.1 != 0 }) else { return [] }
+        return ProcessorFeature.capabilities.filter { has($0) && $0.word < other.words.count && !other.has($0) }.map(\.name)
     }
 
-    /// The names of the bits that guests get by default: the bits that `cpufeatureset.h` of Xen 4.17 marks A, S or H. The list omits apic,
-    /// htt, x2apic, hyper and cmp, because Xen emulates them for every guest. A dot marks a bit that no guest gets (monitor, ds, tm,
-    /// osxsave), or a bit without a meaning. It also marks a bit that only an operator can enable (vmx, svm, itsc).
-    private static let givenNames: [[String?]] = [
-        // 1d: CPUID 0x00000001.edx.
-        """
-        fpu vme de pse tsc msr pae mce cx8 . . sysenter mtrr pge mca cmov
-        pat pse36 . clflush . . acpi mmx fxsr sse sse2 ss . . . .
-        """,
-        // 1c: CPUID 0x00000001.ecx.
-        """
-        sse3 pclmulqdq . . . . . . . ssse3 . . fma cx16 . .
-        . pcid . sse41 sse42 . movebe popcnt tsc-dl aesni xsave . avx f16c rdrnd .
-        """,
-        // e1d: CPUID 0x80000001.edx.
-        """
-        . . . . . . . . . . . syscall . . . .
-        . . . . nx . mmx+ . . fxsr+ pg1g rdtscp . lm 3dnow+ 3dnow
-        """,
-        // e1c: CPUID 0x80000001.ecx.
-        """
-        lahf_lm . . . cr8d lzcnt sse4a msse 3dnowpf . . xop . . . .
-        fma4 . . . . tbm . . . . dbx . . . . .
-        """,
-        // Da1: CPUID 0x0000000d:1.eax.
-        """
-        xsaveopt xsavec xgetbv1 xsaves . . . . . . . . . . . .
-        . . . . . . . . . . . . . . . .
-        """,
-        // 7b0: CPUID 0x00000007:0.ebx.
-        """
-        fsgsbase tsc-adj . bmi1 . avx2 . smep bmi2 erms invpcid rtm . . . .
-        avx512f avx512dq rdseed adx smap avx512-ifma . clflushopt clwb . avx512pf avx512er avx512cd sha avx512bw avx512vl
-        """,
-        // 7c0: CPUID 0x00000007:0.ecx.
-        """
-        prefetchwt1 avx512_vbmi umip pku . . avx512_vbmi2 . gfni vaes vpclmulqdq avx512_vnni avx512_bitalg . avx512_vpopcntdq .
-        . . . . . . rdpid . . cldemote . . . . . .
-        """,
-        // e7d: CPUID 0x80000007.edx.
-        """
-        . . . . . . . . . . . . . . . .
-        . . . . . . . . . . . . . . . .
-        """,
-    ].map { text in
-        let names = text.split { $0 == " " || $0 == "\n" }.map { $0 == "." ? nil : String($0) }
-        precondition(names.count == 32, "a word of CPU features has \(names.count) bits")
-        return names
+    /// Returns the set for a guest that may run with either set: the capabilities that both have, and the warnings that one has.
+    package func levelled(with other: ProcessorFeatures) -> ProcessorFeatures {
+        guard self != other else { return self }
+        var common = words
+        for index in 0..<min(words.count, other.words.count) { common[index] &= other.words[index] }
+        for warning in ProcessorFeature.warnings where warning.word < common.count && (has(warning) || other.has(warning)) {
+            common[warning.word] |= warning.mask
+        }
+        return ProcessorFeatures(words: common) ?? self
     }
 }

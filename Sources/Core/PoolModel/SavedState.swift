@@ -6,10 +6,13 @@ package struct SavedState: Hashable, Sendable {
     package let epoch: PlacementEpoch
     /// The shared storage root that contains the file. Nil if the file is on the server's own disk.
     package let root: String?
+    /// The CPU of the guest in the file. Nil if it is unknown.
+    package let processor: GuestProcessor?
 
-    package init(server: ServerID, epoch: PlacementEpoch, root: String?) {
+    package init(server: ServerID, epoch: PlacementEpoch, root: String?, processor: GuestProcessor? = nil) {
         self.server = server
         self.epoch = epoch
         self.root = root
+        self.processor = processor
     }
 }

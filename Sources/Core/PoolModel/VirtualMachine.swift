@@ -135,6 +135,15 @@ extension VirtualMachine {
         }
     }
 
+    /// The CPU of its running or suspended guest. Nil without such a guest, or if the CPU is unknown.
+    package var processor: GuestProcessor? {
+        switch phase {
+        case .placed(let placement): placement.processor
+        case .suspended(let savedState): savedState.processor
+        case .off, .deletingSavedState: nil
+        }
+    }
+
     /// The way in which a stop or a reboot ends the guest. Nil without such an order.
     package var shutdownMode: ShutdownMode? {
         switch placement?.order?.action {

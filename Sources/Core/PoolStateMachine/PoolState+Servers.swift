@@ -17,6 +17,7 @@ extension PoolState {
         // A new boot proves that all domains of the former boot are gone.
         if wasBooted { machines.endPlacements(on: server.id, .wasPoweredOff, formerFacts: former.facts, serverTable, &context) }
         if wasBooted { storage.endLocks(of: server.id) }
+        noteProcessors(in: hello.facts, of: former)
         // In the same boot, the unmanaged domains of the former session may still exist. The new session reports all of them soon.
         setUnmanagedDomains(
             of: server.id, to: wasBooted ? hello.unmanagedDomains : ServerTable.merged(server.unmanagedDomains, hello.unmanagedDomains))
@@ -55,6 +56,7 @@ extension PoolState {
         guard server.facts != facts else { return .none }
         try serverTable.checkFacts(facts)
         let (missing, before) = (overcommittedMemory(on: id), serverTable)
+        noteProcessors(in: facts, of: server)
         serverTable.store(facts, of: id, at: appliedIndex)
         storage.follow(facts, of: id, before: before, surroundings, &context)
         // The free space of a repository changes often, and has its own events.

@@ -31,5 +31,5 @@ package enum ValueForm: Hashable, Sendable {
     case adoptionStatus, imageFormat, packageType, machineStatus, machineIntent, machineOperation, onPowerOff, endAction, placementRefusal
     case crashAction
     case ruleKind, ruleStrength, tokenStatus, operatorRole, accountStatus, taskKind, taskStatus, eventKind, changedObject, objectChange
-    case poolRefusal, problemType, eventTarget, principal, firmware, guestSystem
+    case poolRefusal, problemType, eventTarget, principal, firmware, guestSystem, processorMode
 }

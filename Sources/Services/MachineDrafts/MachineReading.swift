@@ -72,6 +72,11 @@ package struct MachineReading: Hashable, Sendable {
     }
 
     package static func requirements(_ settings: DomainSettings) throws(APIRefusal) -> MachineRequirements {
+        guard let processorMode = settings.processorMode else {
+            throw APIRefusal(
+                .badConfiguration, cause: "The setting `cpu_features` in the configuration has an invalid value.",
+                remedy: "Write \"baseline\" or \"host\".")
+        }
         var interfaces: [InterfaceRequirement] = []
         for interface in settings.interfaces {
             let rate = interface.rate?.kilobitsPerSecond ?? InterfaceRequirement.defaultRate.count
@@ -100,7 +105,8 @@ package struct MachineReading: Hashable, Sendable {
                 onPowerOff: MachineEndAction(settings.actions.action(on: .poweroff)),
                 onReboot: MachineEndAction(settings.actions.action(on: .reboot)),
                 onCrash: settings.actions[event: .crash].map { MachineEndAction($0) },
-                onWatchdog: settings.actions[event: .watchdog].map { MachineEndAction($0) }))
+                onWatchdog: settings.actions[event: .watchdog].map { MachineEndAction($0) }),
+            processorMode: processorMode)
         needs.devices = settings.poolDevices
         return needs
     }

@@ -89,6 +89,7 @@ package struct NextStartEdit {
         rest.maximumVirtualCPUs = nil
         rest.devices = nil
         rest.bootOrder = nil
+        rest.cpu = nil
         rest.display = nil
         rest.firmware = nil
         rest.os = nil
@@ -113,6 +114,7 @@ extension NextStartDocument {
             networks = needs.interfaces.map(\.bridge)
             devices = needs.devices.isEmpty ? nil : needs.devices
             bootOrder = read.settings.boot
+            cpu = needs.processorMode.rawValue
             firmware = read.settings.firmware?.rawValue
             os = read.settings.system?.rawValue
         } catch {

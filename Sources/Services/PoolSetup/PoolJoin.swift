@@ -237,12 +237,3 @@ struct JoinAttempt {
         do { try FileManager.default.removeItem(atPath: marker) } catch { return }
     }
 }
-
-extension ProcessorDocument {
-    fileprivate init(_ facts: ProcessorFacts) {
-        self.init(
-            vendor: facts.vendor, model: facts.model, sockets: facts.sockets, coresPerSocket: facts.coresPerSocket,
-            threadsPerCore: facts.threadsPerCore, numaNodes: facts.nodes, features: facts.features.text,
-            liveDomainTypes: facts.liveDomainTypes.map(\.rawValue))
-    }
-}

@@ -38,6 +38,12 @@ extension MachineDocument {
             let first = machine.tags.sorted { $0.key < $1.key }.prefix(16)
             tags = Dictionary(first.map { ($0.key.text, String(String.UnicodeScalarView($0.value.unicodeScalars.prefix(64)))) }) { $1 }
         }
+        if isComplete {
+            cpu = machine.requirements.processorMode.rawValue
+            hiddenFeatures = state.hiddenFeatures(of: machine)
+            processorGaps = state.processorGaps(of: machine)
+            hostReach = state.hostReach(of: machine)
+        }
         let known = machine.addresses
         addresses = known.isEmpty ? nil : known.map(\.description)
         let fixed = machine.requirements.interfaces.flatMap(\.settings.addresses)

@@ -1,3 +1,4 @@
+import PoolMessages
 package import APIDocuments
 package import PoolModel
 package import PoolRequests
@@ -5,23 +6,28 @@ import PoolStateMachine
 
 // Comparisons of the servers' CPUs. A running machine can migrate only to a server with all CPU features that the machine already uses.
 
-extension ProcessorDocument {
-    init(_ facts: ProcessorFacts) {
-        self.init(
-            vendor: facts.vendor, model: facts.model, sockets: facts.sockets, coresPerSocket: facts.coresPerSocket,
-            threadsPerCore: facts.threadsPerCore, numaNodes: facts.nodes, features: facts.features.text,
-            liveDomainTypes: facts.liveDomainTypes.map(\.rawValue))
+extension ProcessorFeatures {
+    fileprivate static func read(_ text: String, of field: String) throws(APIRefusal) -> ProcessorFeatures {
+        guard let features = ProcessorFeatures(text) else {
+            throw .badField(
+                field, text, expected: "groups of 8 lower-case hexadecimal digits, such as 1fcbfbff:f7fa3223. The limit is 32 groups")
+        }
+        return features
+    }
+}
+
+extension FeatureOfferDocument {
+    fileprivate func offer(of field: String) throws(APIRefusal) -> FeatureOffer {
+        FeatureOffer(
+            standard: try ProcessorFeatures.read(standard, of: "\(field).standard"),
+            maximum: try ProcessorFeatures.read(maximum, of: "\(field).maximum"))
     }
 }
 
 extension ProcessorFacts {
     /// Reads the CPUs of a joining server.
     package init(_ document: ProcessorDocument) throws(APIRefusal) {
-        guard let features = ProcessorFeatures(document.features) else {
-            throw .badField(
-                "processor.features", document.features,
-                expected: "groups of 8 lower-case hexadecimal digits, such as 1fcbfbff:f7fa3223. The limit is 32 groups")
-        }
+        let features = try ProcessorFeatures.read(document.features, of: "processor.features")
         var live: [DomainType] = []
         for word in document.liveDomainTypes {
             guard let type = DomainType(rawValue: word), live.count < DomainType.allCases.count else {
@@ -39,53 +45,75 @@ extension ProcessorFacts {
                     + "The numbers of sockets, cores, threads and NUMA nodes must be from 1 to \(Self.counts.upperBound).")
         }
         self = facts
+        pvOffer = try document.pvOffer?.offer(of: "processor.pvOffer")
+        hvmOffer = try document.hvmOffer?.offer(of: "processor.hvmOffer")
     }
 }
 
 extension PoolView {
-    /// The servers to which machines cannot migrate live from `server`, ordered by name; nil if there are none.
+    /// The servers to which a guest with all features of `server` cannot migrate, ordered by name; nil if there are none.
     package func processorGaps(from server: Server) -> [ProcessorGapDocument]? {
-        guard let processor = server.facts?.processor else { return nil }
-        let gaps = serversByName(without: server.id).compactMap { other -> ProcessorGapDocument? in
-            guard let gap = other.facts?.processor.flatMap({ processor.gap(to: $0) }) else { return nil }
-            return ProcessorGapDocument(server: other.name.text, features: gap.features, vendor: gap.vendor)
-        }
-        return gaps.isEmpty ? nil : gaps
+        guard let processor = server.guestProcessors else { return nil }
+        return gaps { processor.gap(to: $0) }
     }
 
-    /// The warnings for a joining server with these CPUs: one sentence for each pair of servers, and direction, between which machines
-    /// cannot migrate live. Nil if there are none.
-    ///
-    /// - Parameter server: the number of the joining server; nil if it has none yet.
-    package func joinWarnings(for processor: ProcessorFacts?, _ name: ServerName, _ server: ServerID?) -> [String]? {
-        guard let processor else { return nil }
-        var warnings: [String] = []
-        for other in serversByName(without: server) {
-            guard let theirs = other.facts?.processor else { continue }
-            if let gap = theirs.gap(to: processor) { warnings.append(gap.sentence(from: other.name, to: name)) }
-            if let gap = processor.gap(to: theirs) { warnings.append(gap.sentence(from: name, to: other.name)) }
+    /// The servers whose CPUs cannot take the running or suspended guest, ordered by name; nil if there are none.
+    package func processorGaps(of machine: VirtualMachine) -> [ProcessorGapDocument]? {
+        guard let guest = machine.processor else { return nil }
+        return gaps { guest.gap(to: $0, as: machine.requirements.domainType) }
+    }
+
+    /// The features of a server that the baseline hides; nil if there are none.
+    func hiddenFeatures(of server: Server) -> [String]? {
+        var names: [String] = []
+        for type in [DomainType.hvm, .pv] {
+            guard let own = server.guestProcessors?.guest(type) else { continue }
+            let baseline = own.levelled(with: activeServers, as: type)
+            for name in own.features.lacking(in: baseline.features) where !names.contains(name) { names.append(name) }
         }
+        return names.isEmpty ? nil : names
+    }
+
+    /// The features of its server that a guest lacks; nil if there are none.
+    func hiddenFeatures(of machine: VirtualMachine) -> [String]? {
+        guard let placement = machine.placement, let guest = placement.processor, let own = server(placement.server)?.guestProcessors else {
+            return nil
+        }
+        let names = own.offer(to: machine.requirements.domainType).standard.lacking(in: guest.features)
+        return names.isEmpty ? nil : names
+    }
+
+    /// The limits of migrations after the next boot. Nil unless that boot will give the guest all features of its server.
+    func hostReach(of machine: VirtualMachine) -> [MigrationReachDocument]? {
+        let needs = machine.nextStart?.requirements ?? machine.requirements
+        guard needs.processorMode == .host, machine.processor == nil || machine.nextStart != nil else { return nil }
+        let hosts = processorsByName
+        return hosts.compactMap { host -> MigrationReachDocument? in
+            let guest = host.facts.guest(needs.domainType)
+            let targets = hosts.filter { $0.name != host.name && guest.gap(to: $0.facts, as: needs.domainType) == nil }.map { $0.name.text }
+            return targets.count == hosts.count - 1 ? nil : MigrationReachDocument(server: host.name.text, targets: targets)
+        }
+    }
+
+    /// The warnings for a server that joins with these CPUs and roles. Nil if there are none.
+    package func joinWarnings(for processor: ProcessorFacts?, _ name: ServerName, _ roles: ServerRoles?) -> [String]? {
+        guard let processor, roles?.contains(.virtualMachine) == true else { return nil }
+        let warnings = effects(of: processor, on: name).map(\.words)
         return warnings.isEmpty ? nil : warnings
     }
 
-    private func serversByName(without server: ServerID?) -> [Server] {
-        activeServers.filter { $0.id != server }.sorted { $0.name < $1.name }
-    }
-}
-
-extension ProcessorGap {
-    /// The greatest number of features in a sentence.
-    private static let namedFeatures = 12
-
-    fileprivate func sentence(from server: ServerName, to other: ServerName) -> String {
-        var reasons: [String] = []
-        if let vendor { reasons.append("are from another vendor (\(vendor))") }
-        if !features.isEmpty {
-            let rest = features.count - Self.namedFeatures
-            let names = features.prefix(Self.namedFeatures).joined(separator: ", ")
-            reasons.append("lack \(names)" + (rest > 0 ? " and \(rest) more features" : ""))
+    private var processorsByName: [(name: ServerName, facts: ProcessorFacts)] {
+        var found: [(name: ServerName, facts: ProcessorFacts)] = []
+        for server in activeServers {
+            if let facts = server.guestProcessors { found.append((server.name, facts)) }
         }
-        let difference = reasons.joined(separator: " and ")
-        return "Virtual machines that start on \(server) cannot migrate live to \(other). The CPUs of \(other) \(difference)."
+        return found.sorted { $0.name < $1.name }
+    }
+
+    private func gaps(_ compare: (ProcessorFacts) -> ProcessorGap?) -> [ProcessorGapDocument]? {
+        let found = processorsByName.compactMap { host -> ProcessorGapDocument? in
+            compare(host.facts).map { ProcessorGapDocument(server: host.name.text, features: $0.features, vendor: $0.vendor) }
+        }
+        return found.isEmpty ? nil : found
     }
 }

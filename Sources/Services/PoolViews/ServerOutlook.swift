@@ -27,6 +27,7 @@ package struct ServerOutlook: Sendable {
             PlacedMachineDocument(name: $0.name.text, status: $0.status.rawValue, blockedReason: blockedReason(to: $0))
         }
         document.processorGaps = state.processorGaps(from: server)
+        document.hiddenFeatures = state.hiddenFeatures(of: server)
         return document
     }
 

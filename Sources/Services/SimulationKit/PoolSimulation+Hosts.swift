@@ -4,8 +4,9 @@ import SimulatedHost
 
 extension PoolSimulation {
     /// Creates the hypervisor of a server. It runs in true time, not by the server's clock.
-    func newHost() -> SimulatedHostModel {
+    func newHost(of id: ServerID) -> SimulatedHostModel {
         var capacity = SimulatedCapacity(memory: Mebibytes(8_192), reserve: Mebibytes(512), processors: 8)
+        if settings.workload.variesProcessors { capacity.processor = MixedProcessors.processor(of: id, like: capacity.processor) }
         if settings.workload.passthroughMillionths > 0 { capacity.devices = RandomPassthrough.cards }
         var durations = SimulatedDurations(
             create: SimulatedSpan(.milliseconds(5), .milliseconds(400)), unpause: SimulatedSpan(.microseconds(500), .milliseconds(20)),
@@ -66,6 +67,7 @@ extension PoolSimulation {
     /// Starts an operation on the host, for a run of the agent or without a request.
     func begin(_ operation: DomainOperation, on server: SimulatedServer, for waiter: HostRequests.Waiter?) {
         let id = server.requests.number(for: waiter)
+        if original == nil, let sentence = processors.follow(operation, on: server.host) { violated(sentence) }
         server.host.begin(operation, id: id, now: instant)
         noteMove(operation, id, on: server)
         settle(server)

@@ -58,7 +58,7 @@ extension PoolSimulation {
 
     func makeServer(_ id: ServerID, _ introduction: NewServer, storing stored: RaftStoredState) -> SimulatedServer {
         let server = SimulatedServer(
-            id: id, introduction: introduction, disk: SimulatedDisk(stored), host: newHost(), clock: newClock())
+            id: id, introduction: introduction, disk: SimulatedDisk(stored), host: newHost(of: id), clock: newClock())
         server.coder.newestFormat = settings.newestFormat ?? server.coder.newestFormat
         plantBug(in: server)
         servers[id] = server

@@ -55,6 +55,7 @@ extension PoolSimulation {
         guard let id = server.requests.receptions[move], server.host.awaitsDomain(id) else { return }
         server.requests.receptions[move] = nil
         mirrors.arrived(move)
+        if let sentence = processors.arrive(travelling.features, of: travelling.name, on: server.host) { violated(sentence) }
         server.host.deliver(travelling, to: id, now: MonotonicInstant(nanoseconds: now))
         settle(server)
     }

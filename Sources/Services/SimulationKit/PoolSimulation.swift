@@ -19,6 +19,7 @@ package final class PoolSimulation {
     var network = SimulatedNetwork()
     var checks = PoolChecks()
     var clients = ClientLedger()
+    var processors = MixedProcessors()
     var generations = GenerationChecks()
     /// Whether the faults are over and the simulation is repairing everything.
     var isHealing = false

@@ -174,6 +174,8 @@ package struct SimulationWorkload: Hashable, Sendable {
     package var movesDisks = false
     /// Whether the seed chooses the kinds of the repositories. Otherwise they are folders.
     package var variesStorage = false
+    /// Whether the servers have different CPU features.
+    package var variesProcessors = false
 
     package init() {}
 }

@@ -5,6 +5,7 @@ import { Field } from "./dialog.js";
 /** @typedef {Pick<API.Machine, "firmware" | "os">} Hardware */
 
 export const FIRMWARES = { bios: "BIOS", uefi: "UEFI" };
+export const CPU_MODES = { baseline: "Those that all servers have", host: "All of its own server" };
 export const SYSTEMS = { linux: "Linux", windows: "Windows", other: "Another system" };
 /**
  * Xen's `destroy` only ends the machine. Its disks stay.

@@ -5,7 +5,7 @@ import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button } from "./basics.js";
 import { Check } from "./dialog.js";
-import { FIRMWARES, SYSTEMS } from "./hardware-fields.js";
+import { CPU_MODES, FIRMWARES, SYSTEMS } from "./hardware-fields.js";
 import { Icon } from "./icon.js";
 import { attemptOn } from "./machine-parts.js";
 import { bootWords } from "./setting-fields.js";
@@ -16,6 +16,7 @@ const facts = (values) => [
   ["Virtual CPUs", values.virtualCPUs],
   ["Maximum memory", size(values.maximumMemoryMiB)],
   ["Maximum CPUs", values.maximumVirtualCPUs],
+  ["CPU features", values.cpu && CPU_MODES[values.cpu]],
   ["Boot order", bootWords(values.bootOrder) || "not specified"],
   ["Firmware", values.firmware && FIRMWARES[values.firmware]],
   ["Operating system", values.os ? SYSTEMS[values.os] : "not specified"],

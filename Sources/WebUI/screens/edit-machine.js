@@ -9,7 +9,7 @@ import { size } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, leaveAfter, useReading } from "../components/basics.js";
 import { ReasonField } from "../components/confirmation.js";
 import { Check, Field } from "../components/dialog.js";
-import { CRASH_ACTIONS, HardwareFields } from "../components/hardware-fields.js";
+import { CPU_MODES, CRASH_ACTIONS, HardwareFields } from "../components/hardware-fields.js";
 import { Notes } from "../components/network-parts.js";
 import { NextStartNotice } from "../components/next-start.js";
 import { GroupField } from "../components/owner-fields.js";
@@ -177,6 +177,12 @@ function Form({ machine, tags, view }) {
                 <${BootField} former=${former.bootOrder} help=${help} ...${editing} />
               `}
               <${Check} label="It has a display" help=${restart} ...${ticked(values, change, "display")} />
+              <${Field}
+                label="CPU features"
+                options=${Object.entries(CPU_MODES)}
+                help=${`With all of its own server, it cannot migrate to older CPUs. ${restart ?? ""}`}
+                ...${bound(values, change, "cpu")}
+              />
               <${Field} label="After a crash" options=${Object.entries(CRASH_ACTIONS)} ...${bound(values, change, "onCrash")} />
               <p class="note">Disks, CDs and networks are on the tab <a href=${`${page}?tab=devices`}>Devices</a>.</p>
             </div>

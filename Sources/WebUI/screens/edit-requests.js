@@ -7,7 +7,8 @@ import { arrival, now as live } from "../base/pool.js";
 /** @typedef {{ key: string, value: string | null, isNew?: boolean }} TagChange `null` removes the tag. */
 /**
  * @typedef {import("../components/setting-fields.js").Settings & API.AssignMachine
- *   & Pick<API.ChangeMachine, "firmware" | "os" | "display" | "onCrash" | "force"> & { rules?: string[], tags?: TagChange[] }} Values
+ *   & Pick<API.ChangeMachine, "firmware" | "os" | "display" | "onCrash" | "cpu" | "force">
+ *   & { rules?: string[], tags?: TagChange[] }} Values
  */
 /**
  * The values of an existing machine.
@@ -23,7 +24,7 @@ export const WORDS = {
   maximumMemoryMiB: "maximum memory", maximumVirtualCPUs: "maximum CPUs", os: "operating system", firmware: "firmware",
   bootOrder: "boot order", display: "display", onCrash: "action after a crash", protect: "protection",
   preferredServers: "preferred servers", autostart: "automatic start", startOrder: "start order", startDelaySeconds: "delay",
-  rules: "rules", tags: "tags",
+  rules: "rules", tags: "tags", cpu: "CPU features",
 };
 
 /**
@@ -40,10 +41,10 @@ export const isPlaced = (machine) => Boolean(machine.server) || machine.status =
 export function valuesOf(machine, rules) {
   const { name, description = "", group, owner, autostart, startOrder, startDelaySeconds, requirements } = machine;
   const { memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs } = machine.nextStart ?? requirements;
-  const { os, firmware, bootOrder, asksForDisplay } = machine.nextStart ?? machine;
+  const { os, firmware, bootOrder, asksForDisplay, cpu } = machine.nextStart ?? machine;
   return {
     ...{ name, description, group, owner, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder },
-    ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash },
+    ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash, cpu },
     protect: machine.protection?.setting ?? "auto",
     preferredServers: [...machine.preferredServers].sort(),
     rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),
@@ -103,7 +104,7 @@ export function planOf(machine, former, changes, tags) {
   const needsRestart = {
     memoryMiB: isWaiting("memoryMiB") || memoryMiB > present.maximumMemoryMiB || (losesMuch && !changes.force),
     virtualCPUs: isWaiting("virtualCPUs") || virtualCPUs > present.maximumVirtualCPUs,
-    ...{ maximumMemoryMiB: true, maximumVirtualCPUs: true, bootOrder: true, display: true, firmware: true, os: true },
+    ...{ maximumMemoryMiB: true, maximumVirtualCPUs: true, bootOrder: true, display: true, firmware: true, os: true, cpu: true },
   };
   // Spare memory can crash a guest that is not paravirtualized. So such a machine gets none by a smaller size.
   const hasNoSpare = present.domainType !== "pv" && former.maximumMemoryMiB === former.memoryMiB;
@@ -132,7 +133,7 @@ const hasValues = (body) => Object.values(body).some((value) => value !== undefi
 
 const SETTINGS = /** @type {const} */ ([
   "description", "memoryMiB", "virtualCPUs", "maximumMemoryMiB", "maximumVirtualCPUs", "os", "firmware", "bootOrder", "display", "onCrash",
-  "protect", "preferredServers", "autostart", "startOrder", "startDelaySeconds",
+  "protect", "preferredServers", "autostart", "startOrder", "startDelaySeconds", "cpu",
 ]);
 
 /** @param {Values} values @param {Name[]} names @returns {API.ChangeMachine} */

@@ -4,7 +4,7 @@ import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
 import { Confirmation } from "../components/confirmation.js";
-import { CRASH_ACTIONS, FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
+import { CPU_MODES, CRASH_ACTIONS, FIRMWARES, SYSTEMS } from "../components/hardware-fields.js";
 import { Icon } from "../components/icon.js";
 import { bootWords } from "../components/setting-fields.js";
 import { isPlaced } from "./edit-requests.js";
@@ -105,6 +105,10 @@ function Text({ machine, detail, canAct }) {
   `;
 }
 
+/** @param {API.MigrationReach} reach */
+const reachWords = ({ server, targets }) =>
+  `From ${server}, it ${targets.length ? `can migrate only to ${targets.join(", ")}` : "cannot migrate"}.`;
+
 /** @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props */
 export function Configuration({ machine, detail, canAct }) {
   const { requirements } = machine;
@@ -120,6 +124,10 @@ export function Configuration({ machine, detail, canAct }) {
             ["Memory", size(requirements.memoryMiB)],
             ["At most", size(requirements.maximumMemoryMiB)],
             ["Virtual CPUs", `${requirements.virtualCPUs} of ${requirements.maximumVirtualCPUs}`],
+            ["CPU features", detail?.cpu && CPU_MODES[detail.cpu]],
+            ["Hidden features", detail?.hiddenFeatures?.join(", ")],
+            ["Cannot migrate to", detail?.processorGaps?.map(({ server }) => server).join(", ")],
+            ["After its next start", detail?.hostReach?.map(reachWords).join(" ") || undefined],
             ["Operating system", detail?.os && SYSTEMS[detail.os]],
             ["Firmware", detail?.firmware && FIRMWARES[detail.firmware]],
             ["Boot order", bootWords(detail?.bootOrder)],

@@ -1,13 +1,13 @@
 // One server: its machines as a picture, its hardware, and maintenance.
 import { html, useState } from "../base/preact.js";
-import { part, request } from "../base/api.js";
+import { get, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { bandwidth, count, digits, isLost, serverStatus, size, withRemedy } from "../base/words.js";
 import { maintenanceNote, rebootNote } from "../base/maintenance.js";
-import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter } from "../components/basics.js";
+import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Field, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
@@ -99,8 +99,12 @@ const BRIDGE_COLUMNS = [
   { title: "NICs", value: ({ cards }) => cards.join(", ") },
 ];
 
-/** @param {{ server: API.Server }} props */
-function Hardware({ server }) {
+/** @param {{ server: API.Server, view: PoolView }} props */
+function Hardware({ server, view }) {
+  const { value: detail } = useReading(
+    async (signal) => (view.isPast ? undefined : get(`/servers/${part(server.name)}`, {}, signal)),
+    `${server.name} ${view.isPast}`,
+  );
   const { facts } = server;
   if (!server.roles.length) return html`<p class="note">This server is a witness. It only votes, and runs no machines.</p>`;
   if (!facts) return html`<p class="note">The server has not reported its hardware yet.</p>`;
@@ -111,6 +115,7 @@ function Hardware({ server }) {
         <${Facts}
           facts=${[
             ["CPU", processor?.model],
+            ["The baseline hides", detail?.hiddenFeatures?.join(", ")],
             ["Threads", facts.processors],
             ["Memory", size(facts.totalMemoryMiB)],
             ["Reserved for Xen", size(facts.reservedMemoryMiB)],

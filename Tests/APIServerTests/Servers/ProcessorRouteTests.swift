@@ -1,6 +1,7 @@
 import APIDocuments
 import Foundation
 import OpenSSLTransport
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 import Testing
@@ -59,9 +60,10 @@ struct ProcessorRouteTests {
 
         #expect(alpha.facts?.processor == Self.document(Self.skylake))
         #expect(alpha.processorGaps?.map(\.server) == ["beta"])
-        #expect(alpha.processorGaps?.first?.features.starts(with: ["fma", "lzcnt", "3dnowpf"]) == true)
+        #expect(alpha.processorGaps?.first?.features.starts(with: ["fma", "abm", "3dnowprefetch"]) == true)
         #expect(alpha.processorGaps?.first?.vendor == nil)
         #expect(beta.processorGaps == nil)
+        #expect(alpha.hiddenFeatures == alpha.processorGaps?.first?.features && beta.hiddenFeatures == nil)
         #expect(list.map(\.facts?.processor?.features) == [Self.skylake, Self.ivyBridge])
         #expect(list.allSatisfy { $0.processorGaps == nil })
     }
@@ -81,18 +83,19 @@ struct ProcessorRouteTests {
     func warns(dryRun: Bool) async throws {
         let scene = try await Self.scene()
 
-        let old = try await Self.join(scene, Self.document(Self.ivyBridge), dryRun: dryRun)
+        _ = try await scene.createMachine(preferred: ["alpha"])
+        _ = try await scene.send("POST", "/v1/vms/web01/start")
+
+        let old = try await Self.join(scene, Self.document(Self.ivyBridge.replacing("00000281", with: "00000081")), dryRun: dryRun)
         let warnings = try #require(
             try dryRun ? old.document(JoinCheckedDocument.self).warnings : old.document(JoinAnswerDocument.self).warnings)
 
         #expect(old.status == 200)
-        #expect(
-            warnings == [
-                """
-                Virtual machines that start on alpha cannot migrate live to gamma. The CPUs of gamma lack fma, lzcnt, 3dnowpf, \
-                xsavec, xgetbv1, xsaves, tsc-adj, bmi1, avx2, bmi2, invpcid, rtm and 11 more features.
-                """
-            ])
+        let expected: [Message] = [
+            .baselineLowered(server: "gamma", features: ["erms"], rest: 0),
+            .machinesAboveBaseline(server: "gamma", vms: ["web01"], rest: 0),
+        ]
+        #expect(warnings == expected.map(\.words))
     }
 
     @Test("another vendor causes a warning, but missing information does not")
@@ -104,31 +107,41 @@ struct ProcessorRouteTests {
         let none = try await Self.join(scene, nil, dryRun: true).document(JoinCheckedDocument.self)
         let silent = try await Self.join(scene, Self.document("", vendor: ""), dryRun: true).document(JoinCheckedDocument.self)
 
-        #expect(
-            other.warnings?.suffix(2) == [
-                """
-                Virtual machines that start on beta cannot migrate live to gamma. \
-                The CPUs of gamma are from another vendor (AuthenticAMD).
-                """,
-                """
-                Virtual machines that start on gamma cannot migrate live to beta. \
-                The CPUs of beta are from another vendor (GenuineIntel).
-                """,
-            ])
-        #expect(other.warnings?.count == 4)
+        let expected: Message = .vendorsDiffer(server: "gamma", vendor: "AuthenticAMD", other: "GenuineIntel")
+        #expect(other.warnings == [expected.words])
         #expect(none.warnings == nil && silent.warnings == nil)
+    }
+
+    @Test("`cpu` is checked, reaches the vm.cfg, and the answers say where the machine can migrate")
+    func setsMode() async throws {
+        let scene = try await Self.scene()
+        _ = try await scene.createMachine(preferred: ["alpha"])
+        func machine() async throws -> MachineDocument { try await scene.send("GET", "/v1/vms/web01").document() }
+
+        #expect(try await scene.send("PATCH", "/v1/vms/web01", #"{"cpu": "hots"}"#).status == 400)
+        #expect(try await scene.send("PATCH", "/v1/vms/web01", #"{"cpu": "host"}"#).status == 200)
+        let off = try await machine()
+        _ = try await scene.send("POST", "/v1/vms/web01/start")
+        let started = try await machine()
+
+        #expect(off.cpu == "host" && off.configuration?.contains("cpu_features") == true)
+        #expect(off.hostReach == [MigrationReachDocument(server: "alpha", targets: [])])
+        #expect(started.processorGaps?.map(\.server) == ["beta"] && started.hiddenFeatures == nil)
+        #expect(try await scene.send("PATCH", "/v1/vms/web01", #"{"cpu": "baseline"}"#).status == 409)
     }
 
     @Test("invalid information about CPUs is refused")
     func refuses() async throws {
         let scene = try await Self.scene()
-        var bad: [ProcessorDocument] = Array(repeating: Self.document(Self.skylake), count: 6)
+        var bad: [ProcessorDocument] = Array(repeating: Self.document(Self.skylake), count: 7)
         bad[0].features = "BFEBFBFF"
         bad[1].sockets = 0
         bad[2].vendor = "a\nb"
         bad[3].liveDomainTypes = ["king"]
         bad[4].liveDomainTypes = ["pv", "pv", "pv", "pv"]
         bad[5].model = String(repeating: "x", count: 129)
+        let offer = #"{"standard": "x", "maximum": ""}"#
+        bad[6].pvOffer = try JSONDecoder().decode(FeatureOfferDocument.self, from: Data(offer.utf8))
 
         for document in bad { #expect(try await Self.join(scene, document, dryRun: false).status == 400) }
 

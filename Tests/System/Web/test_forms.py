@@ -184,6 +184,17 @@ def test_the_form_shows_the_maximum_that_is_saved(tab, pool, machines, typed, ma
     assert (needs["memoryMiB"], needs["maximumMemoryMiB"]) == (128, maximum)
 
 
+def test_a_machine_gets_all_features_of_its_server(tab, pool, machines):
+    machines.append("fast01")
+    pool.run("vm", "create", "--file", "-", text='name = "fast01"\ntype = "hvm"\nmemory = 256\n')
+    page = tab().open("vms/fast01/edit")
+    page.get_by_label("CPU features").select_option("host")
+    page.get_by_role("button", name="Save").click()
+    page.get_by_role("tab", name="Configuration").click()
+    expect(page.get_by_text("All of its own server", exact=True)).to_be_visible()
+    assert shown(pool, "vm", "show", "fast01")["cpu"] == "host"
+
+
 def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     """The list sends eight requests at once, so the ninth leaves after the question has closed."""
     machines += [f"why{number}" for number in range(9)]

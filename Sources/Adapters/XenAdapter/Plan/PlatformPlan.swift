@@ -25,6 +25,14 @@ package struct PlatformPlan: Hashable, Sendable {
         case leaves([String])
         /// The form of libxl after `host`: `tm=0`.
         case flags([String])
+
+        /// Whether a bit is set, or is taken from the hardware.
+        var addsFeatures: Bool {
+            switch self {
+            case .flags(let flags): return flags.contains { $0.hasSuffix("=1") || $0.hasSuffix("=k") || $0.hasSuffix("=s") }
+            case .leaves(let leaves): return leaves.contains { leaf in leaf.drop { $0 != "=" }.contains { "1ks".contains($0) } }
+            }
+        }
     }
 
     /// `device_model_version`.
@@ -42,6 +50,8 @@ package struct PlatformPlan: Hashable, Sendable {
     package var timestampMode: TimestampMode?
     package var timerMode: TimerMode?
     package var processorFeatures: ProcessorFeatures?
+    /// The CPU baseline. It overrides `processorFeatures`.
+    package var featureMask: FeatureMask?
     package var deviceModelVersion: DeviceModelVersion?
     package var deviceModel: String?
     package var deviceModelUser: String?
@@ -69,6 +79,16 @@ package struct PlatformPlan: Hashable, Sendable {
         timestampMode = keys.choice("tsc_mode", of: TimestampMode.self)
         timerMode = type == .pv ? nil : keys.choice("timer_mode", of: TimerMode.self)
         processorFeatures = Self.features(&keys)
+        // The pool has carried this key out.
+        _ = keys.take(ProcessorMode.key)
+        if processorFeatures?.addsFeatures == true {
+            keys.warn(
+                "cpuid",
+                """
+                `cpuid` cannot switch on a feature that the CPU baseline hides. The pool does not check other features that `cpuid` \
+                switches on before a migration.
+                """)
+        }
         deviceModelVersion = keys.choice("device_model_version", of: DeviceModelVersion.self)
         deviceModel = keys.text("device_model_override")
         deviceModelUser = keys.text("device_model_user")

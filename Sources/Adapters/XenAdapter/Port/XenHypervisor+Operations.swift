@@ -108,6 +108,7 @@ extension XenHypervisor {
         let socket = DisplaySocket(of: specification.uuid)
         do throws(XenRefusal) {
             plan = try XenDomainPlan(specification)
+            try plan.maskFeatures(for: specification)
             plan.serveDisplay(at: socket.path)
             try ReleasedStorage(specification.allowedDiskPaths).check(plan.disks)
         } catch {

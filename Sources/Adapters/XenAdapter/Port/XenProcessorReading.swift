@@ -14,6 +14,8 @@ package struct XenProcessorReading: Hashable, Sendable {
     package var hasShadow: Bool
     /// Whether Xen supports hardware assisted paging (`cap_hap`).
     package var hasHardwarePaging: Bool
+    private var pvOffer: FeatureOffer?
+    private var hvmOffer: FeatureOffer?
 
     package init(
         processors: UInt32, coresPerSocket: UInt32, threadsPerCore: UInt32, nodes: UInt32, features: [UInt32], hasShadow: Bool,
@@ -33,6 +35,8 @@ package struct XenProcessorReading: Hashable, Sendable {
             processors: info.nr_cpus, coresPerSocket: info.cores_per_socket, threadsPerCore: info.threads_per_core, nodes: info.nr_nodes,
             features: withUnsafeBytes(of: info.hw_cap) { Array($0.bindMemory(to: UInt32.self)) }, hasShadow: info.cap_shadow,
             hasHardwarePaging: info.cap_hap)
+        pvOffer = XenFeatureSets.offer(to: .pv)
+        hvmOffer = XenFeatureSets.offer(to: .hvm)
     }
 
     /// Returns the CPU data for the pool, or nil if Xen's values are not plausible.
@@ -42,11 +46,14 @@ package struct XenProcessorReading: Hashable, Sendable {
     package func facts(_ linux: LinuxProcessor, _ types: [DomainType]) -> ProcessorFacts? {
         let perSocket = max(1, Int(clamping: coresPerSocket)) * max(1, Int(clamping: threadsPerCore))
         guard let features = ProcessorFeatures(words: features) else { return nil }
-        return ProcessorFacts(
+        var facts = ProcessorFacts(
             vendor: linux.vendor, model: linux.model, sockets: max(1, (Int(clamping: processors) + perSocket - 1) / perSocket),
             coresPerSocket: max(1, Int(clamping: coresPerSocket)), threadsPerCore: max(1, Int(clamping: threadsPerCore)),
             nodes: max(1, Int(clamping: nodes)), features: features,
             liveDomainTypes: ProcessorFacts.liveDomainTypes(of: types, hasShadow: hasShadow, hasHardwarePaging: hasHardwarePaging))
+        facts?.pvOffer = pvOffer
+        facts?.hvmOffer = hvmOffer
+        return facts
     }
 
     /// Asks Xen directly, for a server that has no agent yet. Blocks until Xen answers.

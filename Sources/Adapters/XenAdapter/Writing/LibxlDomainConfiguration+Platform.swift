@@ -13,7 +13,9 @@ extension LibxlDomainConfiguration {
         if let frames = platform.grantFrames { pointer.pointee.b_info.max_grant_frames = UInt32(clamping: frames) }
         if let frames = platform.mapTrackFrames { pointer.pointee.b_info.max_maptrack_frames = UInt32(clamping: frames) }
         writeDeviceModel(platform)
+        try writeFeatures(.flags(platform.featureMask?.restated ?? []))
         try writeFeatures(platform.processorFeatures)
+        if let mask = platform.featureMask { try writeMask(mask) }
         if platform.hostMemoryMap != nil { set(\.b_info.u.pv.e820_host, platform.hostMemoryMap) }
         guard pointer.pointee.c_info.type == LIBXL_DOMAIN_TYPE_PVH else { return }
         set(\.b_info.u.pvh.pvshim, platform.shim)
@@ -58,6 +60,17 @@ extension LibxlDomainConfiguration {
                 cause: "Xen does not understand \"\(ForeignText.shown(line, longest: 80))\" in the setting `cpuid` of the vm.cfg.",
                 remedy: "Correct the value. A valid example is \"host,tm=0\", and xl.cfg(5) describes the syntax.")
         }
+    }
+
+    /// The mask has the form with names. The form with leaves would replace the registers of the vm.cfg, and cannot reach an MSR.
+    private func writeMask(_ mask: FeatureMask) throws(XenRefusal) {
+        for name in mask.hidden where library.libxl.libxl_cpuid_parse_config(&pointer.pointee.b_info.cpuid, "\(name)=0") != 0 {
+            throw XenRefusal(
+                cause: "Xen's library cannot hide the CPU feature \(name), which another server of the pool lacks.",
+                remedy: "Update Xen on this server. Or give the machine all features of its server (`ovm vm set NAME --cpu host`).")
+        }
+        // A Xen that does not know a warning cannot pass it on. The guest runs without it, as it would without the baseline.
+        for name in mask.added { _ = library.libxl.libxl_cpuid_parse_config(&pointer.pointee.b_info.cpuid, "\(name)=1") }
     }
 
     private static func code(of mode: PlatformPlan.TimestampMode) -> libxl_tsc_mode {

@@ -5,6 +5,7 @@ extension Message {
     package static let agentReconnected = Message(code: "agent-reconnected")
     package static let agentStillAnswers = Message(code: "agent-still-answers")
     package static let agentWasStopped = Message(code: "agent-was-stopped")
+    package static let baselineLowered = Message(code: "baseline-lowered")
     package static let becameUnreachable = Message(code: "became-unreachable")
     package static let blockedReasonHidden = Message(code: "blocked-reason-hidden")
     package static let chosenVoterGone = Message(code: "chosen-voter-gone")
@@ -31,6 +32,7 @@ extension Message {
     package static let machineExistsTwice = Message(code: "machine-exists-twice")
     package static let machineRunsOutside = Message(code: "machine-runs-outside")
     package static let machineWasSeenOutside = Message(code: "machine-was-seen-outside")
+    package static let machinesAboveBaseline = Message(code: "machines-above-baseline")
     package static let machinesLeft = Message(code: "machines-left")
     package static let maintenanceBegan = Message(code: "maintenance-began")
     package static let maintenanceEnded = Message(code: "maintenance-ended")
@@ -68,6 +70,7 @@ extension Message {
     package static let startNoLongerPrevented = Message(code: "start-no-longer-prevented")
     package static let tooManyServerDevices = Message(code: "too-many-server-devices")
     package static let unmanagedDomainsInvalid = Message(code: "unmanaged-domains-invalid")
+    package static let vendorsDiffer = Message(code: "vendors-differ")
     package static let wasPoweredOff = Message(code: "was-powered-off")
     package static let wasRemovedFromPool = Message(code: "was-removed-from-pool")
 }

@@ -118,6 +118,8 @@ enum NextStartKeeper {
         if later.requirements.devices != machine.requirements.devices { try state.protection.check(later, replacing: machine) }
         guard let server = machine.placement?.server else { return (later, lastAddress) }
         try PassthroughReview(of: later, state).requireDevices(on: server)
+        let processor = state.directory.processor(for: later.requirements, bootingOn: server)
+        later.placement?.processor = processor
         try state.checkQuota(of: machine, needing: later.requirements, insteadOf: machine.reserved)
         try OperationReview(state).checkRoom(for: machine, needing: later.requirements)
         return (later, lastAddress)

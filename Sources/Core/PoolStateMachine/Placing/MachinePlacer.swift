@@ -136,7 +136,7 @@ struct MachinePlacer {
     /// - Returns: nil if the machine is not placed, or if its server has reported no facts.
     func migrationOutlook(of machine: VirtualMachine, to target: ServerID?, _ carriage: DiskCarriage) -> MigrationOutlook? {
         guard let source = machine.placement.flatMap({ state.servers[$0.server] }), let facts = source.facts else { return nil }
-        let place = MovePlace(server: source.id, name: source.name, facts: facts)
+        let place = MovePlace(server: source.id, name: source.name, facts: facts, processor: machine.processor)
         let mustCarry = if case .into = carriage { true } else { false }
         func outlook(carrying plans: [ServerID: CarriedDisks]) -> MigrationOutlook {
             let found = decide(machine, without: [], memory: nil, virtualCPUs: nil, moving: place, carrying: plans)
@@ -198,7 +198,8 @@ struct MachinePlacer {
         }
         // The best place is beside one of its disks on shared storage: every server that starts the machine needs that storage anyway.
         let home = roots.first { root in machine.requirements.diskPaths.contains { $0.hasPrefix(root.path + "/") } }
-        return SavedState(server: placement.server, epoch: placement.epoch, root: (home ?? roots.first)?.path)
+        return SavedState(
+            server: placement.server, epoch: placement.epoch, root: (home ?? roots.first)?.path, processor: placement.processor)
     }
 
     /// The size of a saved state without the guest's memory: page tables, and the state of an emulated computer.
@@ -208,7 +209,8 @@ struct MachinePlacer {
     func savedStatePlace(of machine: VirtualMachine) -> SavedStatePlace? {
         guard case .suspended(let savedState) = machine.phase, let server = state.servers[savedState.server] else { return nil }
         return SavedStatePlace(
-            server: savedState.server, name: server.name, root: savedState.root, processor: server.facts?.processor,
+            server: savedState.server, name: server.name, root: savedState.root,
+            processor: savedState.processor ?? server.facts?.processor?.guest(machine.requirements.domainType),
             hypervisor: server.facts?.hypervisor)
     }
 

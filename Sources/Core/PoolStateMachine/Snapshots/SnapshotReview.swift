@@ -247,7 +247,7 @@ struct SnapshotReview {
             throw Refused(.machineStateForbids, .rollbackMemoryOutOfReach(vm: machine.name, snapshot: target.name, server: server))
         }
         try state.checkQuota(of: machine.group, for: planned.reduce(target.requirements.memory) { $0 + $1.volume.size })
-        return SavedState(server: origin.server, epoch: machine.epoch.next, root: origin.root)
+        return SavedState(server: origin.server, epoch: machine.epoch.next, root: origin.root, processor: origin.processor)
     }
 }
 

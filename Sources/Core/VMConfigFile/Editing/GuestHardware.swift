@@ -36,6 +36,12 @@ extension DomainSettings {
         set { self[other: "pool_devices"] = newValue.isEmpty ? nil : SettingValue.list(newValue.map { .text($0) }) }
     }
 
+    /// The choice of `cpu_features`. Nil if its value is invalid.
+    package var processorMode: ProcessorMode? {
+        guard let value = self[other: ProcessorMode.key] else { return .baseline }
+        return ProcessorMode(rawValue: value.flatText)
+    }
+
     /// Chooses the firmware. A pv or pvh machine stays as it is.
     package mutating func use(_ firmware: Firmware) {
         guard let former = self.firmware, former != firmware else { return }

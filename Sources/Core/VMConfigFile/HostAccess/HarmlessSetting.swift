@@ -25,6 +25,7 @@ enum HarmlessSetting {
             value.isNumber(in: 0...3) || value.text?.utf8.allSatisfy { TextScanner.isWordPart($0) } == true
         case "viridian": true
         case "cpuid": value.texts.allSatisfy(onlyHidesFeatures)
+        case "cpu_features": true
         case "bios": value.isOne(of: ["rombios", "seabios", "ovmf"])
         case "firmware": value.isOne(of: ["bios", "uefi", "rombios", "seabios", "ovmf", "pvgrub32", "pvgrub64"])
         case "pvshim_path": value.text.map { XenFile.isInstalled($0, "boot", "xen-shim") } ?? false

@@ -97,6 +97,7 @@ extension KnownKey {
         add("device_model_stubdomain_override xen_platform_pci_bar_uc", .flag, .xl)
         add("device_model_args device_model_args_pv device_model_args_hvm", .textOrList, .xl)
         add("device_model", .text, .ignored)
+        add("cpu_features", .text, .ovm)
     }
 
     private static func addDevicesAndDisplay(_ add: Adder) {

@@ -49,6 +49,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Let each seed choose its shared storage: a SAN, Ceph, NFS or SMB.")
     var storage = false
 
+    @Flag(help: "Give each server other CPU features.")
+    var mixedCpus = false
+
     @Flag(help: "Print one line per seed.")
     var verbose = false
 
@@ -69,6 +72,7 @@ struct SimulateCommand: AsyncParsableCommand {
         settings.workload.restoreMillionths = 60_000
         settings.workload.movesDisks = moves
         settings.workload.variesStorage = storage
+        settings.workload.variesProcessors = mixedCpus
         // The check of moves counts each write, and a rollback or a restore discards some on purpose.
         if moves { (settings.workload.snapshotMillionths, settings.workload.restoreMillionths) = (0, 0) }
         let start = clock()
@@ -85,7 +89,8 @@ struct SimulateCommand: AsyncParsableCommand {
             print(
                 """
                 Seed \(seed) broke a guarantee of the pool. Repeat this run: ovm simulate --seed \(seed) --servers \(servers) --seconds \
-                \(seconds) --protection \(protection.rawValue)\(moves ? " --moves" : "")\(storage ? " --storage" : "")
+                \(seconds) --protection \(protection.rawValue)\(moves ? " --moves" : "")\(storage ? " --storage" : "")\
+                \(mixedCpus ? " --mixed-cpus" : "")
                 """
             )
         }

@@ -34,6 +34,10 @@ package struct MachineDocument: PageElement {
     package var cloudInit: CloudInitDocument?
     package var notes: [RemedyDocument]?
     package var generationID: String?
+    package var cpu: String?
+    package var hiddenFeatures: [String]?
+    package var processorGaps: [ProcessorGapDocument]?
+    package var hostReach: [MigrationReachDocument]?
     package var asksForDisplay: Bool?
     package var firmware: String?
     package var os: String?
@@ -111,6 +115,19 @@ package struct MachineDocument: PageElement {
             Field("cloudInit", "The cloud-init settings, if there are any. Only in the answer about a single machine."),
             Field("notes", "Sentences about faults of its network or its login, with advice. Only in the answer about a single machine."),
             Field("generationID", .uuid, "The VM generation ID, if the guest gets one. Only in the answer about a single machine."),
+            Field("cpu", .processorMode, "The choice of the guest's CPU features. Only in the answer about a single machine."),
+            Field(
+                "hiddenFeatures",
+                "The CPU features of its server that the guest lacks, if any. Only in the answer about a single machine."),
+            Field(
+                "processorGaps",
+                "The servers whose CPUs cannot take the running or suspended guest, if any. Only in the answer about a single machine."),
+            Field(
+                "hostReach",
+                """
+                The servers after a boot on which the machine could not migrate to all others. Only in the answer about a single machine \
+                that is off with `cpu` `host`, or has that value in its saved change.
+                """),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine."),
             Field("firmware", .firmware, "The firmware of an hvm machine. Only in the answer about a single machine."),
             Field("os", .guestSystem, "The operating system, if the vm.cfg names one. Only in the answer about a single machine."),

@@ -140,6 +140,7 @@ package struct ChangeMachineRequest: APIObject {
     package var maximumVirtualCPUs: Int?
     package var bootOrder: String?
     package var onCrash: String?
+    package var cpu: String?
     package var display: Bool?
     package var devices: [String]?
     package var firmware: String?
@@ -180,6 +181,9 @@ package struct ChangeMachineRequest: APIObject {
                 "bootOrder", .bootOrder,
                 "The letters of the boot devices in order: `c` disk, `d` CD, `n` network. Only while the machine is off."),
             Field("onCrash", .crashAction, "The action after a crash. `auto` restarts the guest only if it is protected."),
+            Field(
+                "cpu", .processorMode,
+                "The guest gets the CPU features of all servers (`baseline`), or those of its own server (`host`). Only while it is off."),
             Field("display", "Whether the machine has a display that VNC viewers can open. Only while it is off."),
             Field("devices", .deviceName, "Replaces its PCI and USB devices. Only while it is off, or with `atNextStart`."),
             Field("firmware", .firmware, "The firmware of an hvm machine. Only while it is off."),
@@ -197,8 +201,8 @@ package struct ChangeMachineRequest: APIObject {
             Field(
                 "atNextStart",
                 """
-                Saves the size, its limits, `bootOrder`, `display`, `firmware`, `os` and `configuration` for the next stop or reboot. So \
-                the machine need not be off. Saved changes add up. All other values take effect at once.
+                Saves the size, its limits, `bootOrder`, `cpu`, `display`, `firmware`, `os` and `configuration` for the next stop or \
+                reboot. So the machine need not be off. Saved changes add up. All other values take effect at once.
                 """),
             Field("discardNextStart", "Drops the change that was saved before."),
             Field("newGenerationID", "Gives an hvm machine a new VM generation ID. Only while it is off or suspended."),

@@ -4,6 +4,7 @@ package struct NextStartDocument: APIObject {
     package var maximumMemoryMiB: Int
     package var maximumVirtualCPUs: Int
     package var bootOrder: String?
+    package var cpu: String?
     package var firmware: String?
     package var os: String?
     package var asksForDisplay: Bool
@@ -21,6 +22,7 @@ package struct NextStartDocument: APIObject {
             Field("maximumMemoryMiB", "The limit up to which the memory can grow while the machine runs."),
             Field("maximumVirtualCPUs", "The limit up to which the virtual CPUs can grow while the machine runs."),
             Field("bootOrder", "The letters of the boot devices, if the vm.cfg names them."),
+            Field("cpu", .processorMode, "The choice of the guest's CPU features."),
             Field("firmware", .firmware, "The firmware of an hvm machine."),
             Field("os", .guestSystem, "The operating system, if the vm.cfg names one."),
             Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC."),

@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 
 package struct ProcessorDocument: APIObject {
     package var vendor: String
@@ -9,6 +9,8 @@ package struct ProcessorDocument: APIObject {
     package var numaNodes: Int
     package var features: String
     package var liveDomainTypes: [String]
+    package var pvOffer: FeatureOfferDocument?
+    package var hvmOffer: FeatureOfferDocument?
 
     package static let schema = SchemaNotes(
         "Processor", "The CPUs of a server.",
@@ -28,6 +30,8 @@ package struct ProcessorDocument: APIObject {
             Field(
                 "liveDomainTypes", .domainType, count: 0...DomainType.allCases.count,
                 "The domain types that can migrate live from this server (log-dirty mode): `pv`, `pvh`, `hvm`."),
+            Field("pvOffer", "The features for pv guests. If it is absent, `features` counts."),
+            Field("hvmOffer", "The features for pvh and hvm guests. If it is absent, `features` counts."),
         ])
 
     package init(
@@ -43,6 +47,44 @@ package struct ProcessorDocument: APIObject {
         self.features = features
         self.liveDomainTypes = liveDomainTypes
     }
+
+    package init(_ facts: ProcessorFacts) {
+        self.init(
+            vendor: facts.vendor, model: facts.model, sockets: facts.sockets, coresPerSocket: facts.coresPerSocket,
+            threadsPerCore: facts.threadsPerCore, numaNodes: facts.nodes, features: facts.features.text,
+            liveDomainTypes: facts.liveDomainTypes.map(\.rawValue))
+        pvOffer = facts.pvOffer.map { FeatureOfferDocument(standard: $0.standard.text, maximum: $0.maximum.text) }
+        hvmOffer = facts.hvmOffer.map { FeatureOfferDocument(standard: $0.standard.text, maximum: $0.maximum.text) }
+    }
+}
+
+package struct FeatureOfferDocument: APIObject {
+    package var standard: String
+    package var maximum: String
+
+    package static let schema = SchemaNotes(
+        "FeatureOffer", "The CPU features that Xen offers to one kind of guest, as `xen-cpuid` prints them. Empty without such guests.",
+        [
+            Field("standard", .processorFeatures, "The features of a guest that boots without the baseline: Xen's default policy."),
+            Field("maximum", .processorFeatures, "The features that an arriving guest may have: Xen's max policy."),
+        ])
+}
+
+package struct MigrationReachDocument: APIObject {
+    package var server: String
+    package var targets: [String]
+
+    package static let schema = SchemaNotes(
+        "MigrationReach", "The servers whose CPUs can take a guest that has all CPU features of one server.",
+        [
+            Field("server", "The server on which the guest boots."),
+            Field("targets", "The other servers, ordered by name."),
+        ])
+
+    package init(server: String, targets: [String]) {
+        self.server = server
+        self.targets = targets
+    }
 }
 
 package struct ProcessorGapDocument: APIObject {
@@ -51,10 +93,10 @@ package struct ProcessorGapDocument: APIObject {
     package var vendor: String?
 
     package static let schema = SchemaNotes(
-        "ProcessorGap", "A server to which virtual machines that started on this server cannot migrate live.",
+        "ProcessorGap", "A server whose CPUs cannot take a guest.",
         [
             Field("server", "The other server."),
-            Field("features", "The missing CPU features, with the names of `xen-cpuid`."),
+            Field("features", "The missing CPU features, with their names for `cpuid` in a vm.cfg. Empty if the vendor differs."),
             Field("vendor", "The vendor of the other server's CPUs; absent if it is the same."),
         ])
 

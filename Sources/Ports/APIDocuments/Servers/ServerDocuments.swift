@@ -25,6 +25,7 @@ package struct ServerDocument: PageElement {
     package var machines: [PlacedMachineDocument]?
     package var unmanagedDomains: [UnmanagedDomainDocument]?
     package var processorGaps: [ProcessorGapDocument]?
+    package var hiddenFeatures: [String]?
     package var failedChecks: [FailedCheckDocument]?
     package var rebootReasons: [String]?
     package var isGoingDown: Bool?
@@ -81,9 +82,10 @@ package struct ServerDocument: PageElement {
             Field(
                 "processorGaps",
                 """
-                The servers to which virtual machines cannot migrate live from this server, ordered by name. Absent if there are none, and \
-                in lists.
+                The servers to which a guest with all CPU features of this server cannot migrate, ordered by name. Absent if there are \
+                none, and in lists.
                 """),
+            Field("hiddenFeatures", "The CPU features of this server that the baseline hides. Absent if there are none, and in lists."),
             Field(
                 "failedChecks",
                 """

@@ -14,6 +14,10 @@ enum ServerWords {
         off, then try again in 10 seconds. [To see why the pool cannot use it, run `ovm server show {server}`.]{@server-show {server}}
         """,
         .agentWasStopped: "The agent of server {server} was stopped. The server's virtual machines keep running.",
+        .baselineLowered: """
+        Server {server} lowers the CPU baseline of the pool. From their next start on, virtual machines with the baseline lack \
+        {features}{rest? and {rest} more features}.
+        """,
         .becameUnreachable: "became unreachable",
         .blockedReasonHidden: "Server {server} cannot connect to the pool. The reason is shown only to administrators.",
         .chosenVoterGone: "A chosen voter was {dead?declared dead|removed}, so the pool chooses its voters again.",
@@ -85,6 +89,10 @@ enum ServerWords {
         Virtual machine {vm} runs outside the pool's control, as domain {domain} on server {server}. Somebody may have started it with `xl \
         create`. The pool will not start the machine while that domain exists. => Run `xl shutdown {domain}` on server {server}.
         """,
+        .machinesAboveBaseline: """
+        Some virtual machines have CPU features that server {server} lacks. They cannot migrate to {server}, or resume there, before \
+        their next stop: {vms}{rest? and {rest} more}.
+        """,
         .machinesLeft: "These virtual machines are still on the server: {vms}{rest? and {rest} more}.",
         .maintenanceBegan: "Server {server} is in maintenance and accepts no new virtual machines. {machines}",
         .maintenanceEnded: "Server {server} is out of maintenance and can start virtual machines again.",
@@ -155,6 +163,10 @@ enum ServerWords {
         """,
         .unmanagedDomainsInvalid:
             "A server's list of unmanaged domains {tooMany?has more than {limit} entries|is not in order}. => Report this as a bug in ovm.",
+        .vendorsDiffer: """
+        Server {server} has {vendor} CPUs, and the pool also has {other} CPUs. A virtual machine can start on both, but it cannot \
+        migrate between them.
+        """,
         .wasPoweredOff: "was powered off or rebooted",
         .wasRemovedFromPool: "was removed from the pool",
     ]

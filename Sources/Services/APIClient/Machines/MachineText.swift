@@ -76,6 +76,7 @@ package enum MachineText {
         list.add(
             "virtual CPUs", isMultiplying ? "\(needs.virtualCPUs), up to \(needs.maximumVirtualCPUs) while it runs" : "\(needs.virtualCPUs)"
         )
+        ProcessorText.add(featuresOf: machine, to: &list)
         list.add("boots from", devices?.bootOrder.map(bootDevices))
         list.add(
             "interfaces", devices?.interfaces ?? needs.interfaces.map { "\($0.bridge), \(QuantityText.rate(kilobits: $0.rateKbps))" })
@@ -104,9 +105,10 @@ package enum MachineText {
         "\(machine.name): owner \(machine.owner ?? "none"), group \(machine.group ?? "none")\n"
     }
 
-    /// Returns one line with the new values after a change.
+    /// Returns one line with the new values after a change. The effects of `--cpu host` follow it.
     package static func changes(by request: ChangeMachineRequest, of machine: MachineDocument) -> String {
         var (request, changes) = (request, [String]())
+        let reach = request.cpu == nil ? [] : ProcessorText.reach(of: machine)
         if request.discardNextStart == true { changes.append("saved change discarded") }
         if request.newGenerationID == true { changes.append("generation ID \(machine.generationID ?? "switched off in the vm.cfg")") }
         if request.atNextStart == true, let saved = savedChange(of: machine) {
@@ -117,6 +119,7 @@ package enum MachineText {
             request.maximumVirtualCPUs = nil
             request.devices = nil
             request.bootOrder = nil
+            request.cpu = nil
             request.display = nil
             request.firmware = nil
             request.os = nil
@@ -135,7 +138,8 @@ package enum MachineText {
             changes.append("its saved change has this size too (it has: \(saved))")
         }
         let task = machine.task.map { " (task \($0) has not finished)" } ?? ""
-        return TextTable.printable("\(machine.name): \(changes.joined(separator: ", "))\(task)") + "\n"
+        let lines = ["\(machine.name): \(changes.joined(separator: ", "))\(task)"] + reach
+        return lines.map { TextTable.printable($0) + "\n" }.joined()
     }
 
     /// The differences between a machine and its saved change. Nil if it has none.
@@ -150,6 +154,7 @@ package enum MachineText {
         if later.virtualCPUs != needs.virtualCPUs { changes.append("virtual CPUs \(later.virtualCPUs)") }
         if later.maximumVirtualCPUs != needs.maximumVirtualCPUs { changes.append("maximum virtual CPUs \(later.maximumVirtualCPUs)") }
         if let order = later.bootOrder, order != machine.bootOrder { changes.append("boots from \(bootDevices(order))") }
+        if let mode = later.cpu, mode != machine.cpu { changes.append("CPU features \(mode)") }
         if let firmware = later.firmware, firmware != machine.firmware { changes.append("firmware \(firmware)") }
         if let system = later.os, system != machine.os { changes.append("operating system \(system)") }
         if later.asksForDisplay != machine.asksForDisplay { changes.append("VNC \(later.asksForDisplay ? "on" : "off")") }
@@ -175,6 +180,7 @@ package enum MachineText {
         if request.maximumVirtualCPUs != nil { changes.append("maximum virtual CPUs \(needs.maximumVirtualCPUs)") }
         if let order = request.bootOrder { changes.append("boots from \(bootDevices(order))") }
         if request.onCrash != nil { changes.append("on crash: \(needs.onCrash)") }
+        if let mode = request.cpu { changes.append("CPU features \(mode)") }
         if let firmware = request.firmware { changes.append("firmware \(firmware)") }
         if let system = request.os { changes.append("operating system \(system)") }
         if let isOn = request.display { changes.append("VNC \(isOn ? "on" : "off")") }

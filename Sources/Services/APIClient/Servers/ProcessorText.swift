@@ -18,6 +18,26 @@ enum ProcessorText {
         list.add("live migration", processor.liveDomainTypes.isEmpty ? "not supported" : processor.liveDomainTypes.joined(separator: ", "))
     }
 
+    /// Adds nothing for a machine with the baseline among equal servers.
+    static func add(featuresOf machine: MachineDocument, to list: inout PropertyList) {
+        if machine.cpu == "host" || machine.hiddenFeatures != nil {
+            let hidden = machine.hiddenFeatures.map { ", without \($0.joined(separator: ", "))" } ?? ""
+            list.add("CPU features", (machine.cpu ?? "") + hidden)
+        }
+        list.add("cannot migrate", (machine.processorGaps ?? []).map(line))
+        list.add("with --cpu host", reach(of: machine))
+    }
+
+    /// Sentences about the servers to which a machine with `--cpu host` can migrate after its next boot.
+    static func reach(of machine: MachineDocument) -> [String] {
+        guard let limits = machine.hostReach else { return [] }
+        guard !limits.isEmpty else { return ["The CPUs of the present servers do not limit its migrations."] }
+        return limits.map { limit in
+            let result = limit.targets.isEmpty ? "cannot migrate" : "can migrate only to \(limit.targets.joined(separator: ", "))"
+            return "After a start on \(limit.server), \(machine.name) \(result)."
+        }
+    }
+
     /// The reason why live migration to another server is not possible.
     static func line(of gap: ProcessorGapDocument) -> String {
         let maker = gap.vendor.map { ["the CPUs of \(gap.server) are from another vendor (\($0))"] } ?? []

@@ -70,7 +70,9 @@ package enum ServerText {
         }
         list.add("capacity", text(of: server.capacity))
         if let facts = server.facts { add(facts, to: &list) }
-        list.add("no live migration", (server.processorGaps ?? []).map(ProcessorText.line))
+        list.add("baseline hides", server.hiddenFeatures?.joined(separator: ", "))
+        let gaps = (server.processorGaps ?? []).map { ($0.vendor == nil ? "with --cpu host, " : "") + ProcessorText.line(of: $0) }
+        list.add("no live migration", gaps)
         return list
     }
 

@@ -28,6 +28,7 @@ struct ExplanationHandlers: Handlers {
             let without = try state.servers(named: without)
             let decision = state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)
             var explanation = ExplanationDocument(machine, decision)
+            if machine.placement != nil { explanation.processorGaps = state.processorGaps(of: machine) }
             let refusal = state.refusalOfStart(of: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)
             if let refusal { (explanation.blockedReason, explanation.remedy) = refusal.message.shown }
             // Advice for an imagined size or pool would change the real machine without need.

@@ -144,6 +144,7 @@ extension ValueForm {
         case .role: text(words: ServerRoles.all.words, example: ServerRoles.virtualMachine.words.joined())
         case .domainType: words(of: PoolModel.DomainType.self, example: .pv)
         case .firmware: words(of: Firmware.self, example: .uefi)
+        case .processorMode: words(of: ProcessorMode.self, example: .baseline)
         case .guestSystem: words(of: GuestSystem.self, example: .linux)
         case .repositoryKind: words(of: RepositoryKind.self, example: .folder)
         case .repositoryStatus: words(of: RepositoryStatusWord.self, example: .ready)

@@ -51,7 +51,8 @@ struct JoinHandlers: Handlers {
             throw Self.noCertificate(error)
         }
         let restarts = api.generation == .first ? nil : api.generation.number
-        let read = try await reads.look(.stale, seenBy: .nothing) { state, _ throws(APIRefusal) in
+        // The warnings name machines. The holder of a valid token gets the whole state anyway.
+        let read = try await reads.look(.stale, seenBy: .everything) { state, _ throws(APIRefusal) in
             let pool = try state.foundedPool()
             return JoinAnswerDocument(
                 pool: pool.pool.description, poolName: pool.name, serverID: server.number,
@@ -59,7 +60,8 @@ struct JoinHandlers: Handlers {
                 authorityCertificate: String(decoding: authority.certificate.pem, as: UTF8.self),
                 authorityKey: String(decoding: authority.key.pem, as: UTF8.self), roles: state.server(server)?.roles.words ?? [],
                 members: state.activeServers.map { MemberDocument($0) },
-                warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, server), generation: restarts)
+                warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, state.server(server)?.roles),
+                generation: restarts)
         }
         return Reply(read.document, read, headers: [APIReply.Header("Cache-Control", "no-store")])
     }
@@ -87,15 +89,16 @@ struct JoinHandlers: Handlers {
     /// Checks a join by applying it to a copy of the state, which is then discarded.
     private func checkJoin(_ joiner: JoinReading) async throws(APIRefusal) -> Reply<JoinCheckedDocument> {
         let now = clock.now().wall
-        let read = try await reads.look(.linearizable, seenBy: .nothing) { state, _ throws(APIRefusal) in
+        let read = try await reads.look(.linearizable, seenBy: .everything) { state, _ throws(APIRefusal) in
             let pool = try state.foundedPool()
             if let refusal = state.refusal(of: joiner.command, at: now) { throw APIRefusal(refusal) }
+            let roles = state.token(for: joiner.command)?.token.roles.intersection(joiner.command.server.roles)
             return JoinCheckedDocument(
                 pool: pool.pool.description, poolName: pool.name,
-                roles: state.token(for: joiner.command)?.token.roles.intersection(joiner.command.server.roles).words ?? [],
+                roles: roles?.words ?? [],
                 clockDifferenceMilliseconds: joiner.time.milliseconds - now.milliseconds,
                 members: state.activeServers.map { MemberDocument($0) },
-                warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, nil))
+                warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, roles))
         }
         return Reply(read.document, read)
     }

@@ -10,6 +10,10 @@ struct ConfiguredArguments: ParsableArguments {
         case coredumpRestart = "coredump-restart"
     }
 
+    enum Features: String, ExpressibleByArgument, CaseIterable, Sendable {
+        case baseline, host
+    }
+
     @Option(
         help: ArgumentHelp(
             "The boot order: c is disk, d is CD, n is network. For example, `--boot dc` tries the CD first, then the disk.",
@@ -23,12 +27,14 @@ struct ConfiguredArguments: ParsableArguments {
     var maxmem: SizeChange?
     @Option(help: ArgumentHelp("The limit up to which you can later raise --vcpus without a restart.", valueName: "count"))
     var maxvcpus: Int?
+    @Option(help: "The guest gets the CPU features that all servers have, or all those of its own server. `host` can limit migrations.")
+    var cpu: Features?
     @Option(help: "Turn the VNC display on or off (see `ovm vm vnc`).")
     var vnc: AutostartArguments.Switch?
     @Option(help: ArgumentHelp("A description of the virtual machine; \"\" removes it.", valueName: "text"))
     var description: String?
 
     var isEmpty: Bool {
-        boot == nil && onCrash == nil && maxmem == nil && maxvcpus == nil && vnc == nil && description == nil
+        boot == nil && onCrash == nil && maxmem == nil && maxvcpus == nil && cpu == nil && vnc == nil && description == nil
     }
 }

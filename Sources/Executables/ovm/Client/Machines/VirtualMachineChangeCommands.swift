@@ -24,8 +24,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
             --start-delay 30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
-            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --vnc, --device or --firmware, and before you \
-            change --os to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
+            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus, --cpu, --vnc, --device or --firmware, and \
+            before you change --os to or from windows. For other settings of the vm.cfg, use `ovm vm edit`.
 
             With --at-next-start, it need not be off. These settings, --memory and --vcpus are then saved, and take effect at the next stop \
             or reboot. `ovm vm show` shows a saved change.
@@ -44,6 +44,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set 'test-*' --autostart off --protect off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart
               ovm vm set db01 --memory 32G --at-next-start
+              ovm vm set db01 --cpu host --at-next-start
               ovm vm set db01 --description "the shop's database"
               ovm vm set win01 --os windows --firmware uefi
               ovm vm set web01 --group billing
@@ -115,6 +116,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
         request.devices = device.values()
+        request.cpu = configured.cpu?.rawValue
         (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
         request.newGenerationID = newGenerationID ? true : nil
         let (change, isAwaited) = (request, !wait.noWait)
