@@ -59,7 +59,7 @@ final class LeaseServer {
         case .reboot:
             hasRebooted = true
             powerOff()
-        case .setTimer, .stopTimer, .setBar, .stopStorageJobs: break
+        case .setTimer, .stopTimer, .setBar, .stopStorageJobs, .crash: break
         }
         return .done
     }

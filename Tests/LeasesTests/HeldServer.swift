@@ -15,6 +15,8 @@ struct HeldServer {
     var time: Int64 = 0
     /// The pauses of each domain. The number of a domain is also its UUID.
     var pauses: [UInt32: Int] = [1: 0, 2: 0]
+    var withPCIDevice: Set<UInt32> = []
+    var crashAnswer = HostAnswer.done
     var timers: [UInt32: Int64] = [:]
     var isBarred = false
     var writes = UnfinishedWrites.barrable
@@ -105,12 +107,15 @@ struct HeldServer {
         case .listDomains:
             return .domains(
                 pauses.sorted { $0.key < $1.key }.map {
-                    HeldDomain(domain: $0.key, uuid: UniqueIdentifier(high: 0, low: UInt64($0.key)), canRun: $0.value == 0)
+                    HeldDomain(
+                        domain: $0.key, uuid: UniqueIdentifier(high: 0, low: UInt64($0.key)), canRun: $0.value == 0,
+                        hasPCIDevice: withPCIDevice.contains($0.key))
                 })
         case .pause(let domain): pauses[domain]? += 1
         case .unpause(let domain):
             guard pauses[domain, default: 0] > 0 else { return .failed }
             pauses[domain]? -= 1
+        case .crash: return crashAnswer
         case .setBar(let isOn): isBarred = isOn
         case .findUnfinishedWrites: return .writes(writes)
         case .stopStorageJobs: break

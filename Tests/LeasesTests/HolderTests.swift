@@ -42,6 +42,21 @@ struct HolderTests {
         #expect(server.calls == [.setTimer(1, seconds: 11), .setTimer(1, seconds: 8), .setTimer(2, seconds: 8)])
     }
 
+    @Test("the end of the lease crashes a protected domain with a PCI device, or the watchdog resets the server", arguments: [true, false])
+    func crashesDomainWithDevice(succeeds: Bool) {
+        var server = HeldServer.leased()
+        server.pauses[3] = 0
+        server.withPCIDevice = [1, 2]
+        server.crashAnswer = succeeds ? .done : .failed
+
+        server.elapse(12_000)
+
+        let crashed = server.pauses.keys.filter { server.calls.contains(.crash(domain: $0)) }
+        #expect(crashed == [1])
+        #expect(server.pauses == [1: 2, 2: 0, 3: 2])
+        #expect(server.isReset == !succeeds)
+    }
+
     @Test("the end of the lease freezes only protected domains; a beat does not thaw them, and the master does")
     func freezesAndThaws() {
         var server = HeldServer.leased()

@@ -8,7 +8,7 @@ package enum SystemFile {
     /// Returns the text of a file, or nil if it cannot be read. In /sys this may mean that the value is unknown now.
     package static func text(_ path: String) -> String? { text(path, longest: longest) }
 
-    static func text(_ path: String, longest: Int) -> String? {
+    package static func text(_ path: String, longest: Int) -> String? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }

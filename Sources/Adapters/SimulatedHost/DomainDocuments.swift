@@ -32,8 +32,10 @@ struct DomainDocument: Codable, Sendable {
     let memory: Int
     let virtualCPUs: Int
     let ownership: OwnershipDocument?
+    let hasPCIDevice: Bool?
 
-    init(_ report: DomainReport) {
+    init(_ report: DomainReport, hasPCIDevice: Bool = false) {
+        self.hasPCIDevice = hasPCIDevice ? true : nil
         domain = report.domain
         name = report.name
         uuid = report.uuid.description
@@ -176,6 +178,7 @@ struct SpecificationDocument: Codable, Sendable {
     let savedState: SavedStateDocument?
     let devices: String?
     let features: String?
+    let passthrough: PassthroughDocument?
 
     struct InterfaceDocument: Codable, Sendable {
         let bridge: String
@@ -199,6 +202,7 @@ struct SpecificationDocument: Codable, Sendable {
         savedState = specification.savedState.map { SavedStateDocument($0) }
         devices = SimulatedHostModel.deviceText(of: specification)
         features = specification.processorFeatures?.text
+        passthrough = PassthroughDocument(specification)
     }
 
     func specification() throws(DocumentFault) -> DomainSpecification {
@@ -213,15 +217,18 @@ struct SpecificationDocument: Codable, Sendable {
         }
         let wanted = features.flatMap { ProcessorFeatures($0) }
         guard wanted != nil || features == nil else { throw DocumentFault("the CPU features of a domain are malformed") }
-        let requirements = MachineRequirements(
+        var requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(memory), virtualCPUs: virtualCPUs,
             interfaces: interfaces.map {
                 InterfaceRequirement(bridge: $0.bridge, rate: KilobitsPerSecond($0.kilobitsPerSecond))
             }, disks: diskPaths.map { MachineDisk($0) }, newImageSize: Mebibytes(newImageSize), maximumMemory: Mebibytes(maximumMemory),
             maximumVirtualCPUs: maximumVirtualCPUs)
-        return DomainSpecification(
+        requirements.devices = passthrough?.wanted ?? []
+        var specification = DomainSpecification(
             ownership: try ownership.ownership(), name: name, uuid: uuid, generationID: generationID.flatMap { UniqueIdentifier($0) },
             configuration: devices ?? "", requirements: requirements, savedState: try savedState?.savedState(), processorFeatures: wanted)
+        specification.devices = try passthrough?.devices() ?? []
+        return specification
     }
 }
 

@@ -33,6 +33,7 @@ struct FactsDocument: Codable, Sendable {
     var domainTypes: [String]
     var hypervisor: String?
     var processor: ProcessorFactsDocument?
+    var devices: [SimulatedDeviceDocument]?
 }
 
 /// An error in a document. The reason continues a sentence that starts with the document's name.
@@ -51,6 +52,7 @@ extension FactsDocument {
                 StorageRootDocument(path: $0.path, shared: $0.isShared, mebibytes: $0.capacity.count, identity: $0.identity)
             }, domainTypes: facts.domainTypes.map(\.rawValue), hypervisor: facts.hypervisor,
             processor: facts.processor.map { ProcessorFactsDocument($0) })
+        if !facts.devices.isEmpty { devices = facts.devices.map { SimulatedDeviceDocument($0) } }
     }
 
     /// Returns the capacity that the document describes. Checks every limit.
@@ -62,10 +64,12 @@ extension FactsDocument {
         for (what, count) in [("cards", cards.count), ("bridges", bridges.count), ("storageRoots", storageRoots.count)] {
             guard count <= limits.listedItems else { throw DocumentFault("`\(what)` has more than \(limits.listedItems) items") }
         }
-        return SimulatedCapacity(
+        var capacity = SimulatedCapacity(
             memory: Mebibytes(memory), reserve: Mebibytes(reserve), processors: processors, cards: try checkedCards(),
             bridges: try checkedBridges(), storageRoots: try checkedStorageRoots(),
             domainTypes: try Self.checkedTypes(domainTypes, "domainTypes"), processor: try processor?.facts(of: processors))
+        capacity.devices = try SimulatedDeviceDocument.devices(devices ?? [])
+        return capacity
     }
 
     private func checkedCards() throws(DocumentFault) -> [NetworkInterfaceCard] {
@@ -137,10 +141,12 @@ extension FactsDocument {
             throw DocumentFault("the field `hypervisor` is missing or too long")
         }
         let capacity = try capacity()
-        return ServerFacts(
+        var facts = ServerFacts(
             totalMemory: capacity.memory, reservedMemory: capacity.reserve, processors: capacity.processors, cards: capacity.cards,
             bridges: capacity.bridges, storageRoots: capacity.storageRoots, domainTypes: capacity.domainTypes, hypervisor: hypervisor,
             // A host of an older build reports no CPU data.
             processor: processor == nil ? nil : capacity.processor)
+        facts.devices = capacity.devices
+        return facts
     }
 }

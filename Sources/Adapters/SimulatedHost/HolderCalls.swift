@@ -6,6 +6,7 @@ enum HolderCall: Codable, Sendable {
     case setTimer(UInt32, seconds: UInt32)
     case pause(domain: UInt32)
     case unpause(domain: UInt32)
+    case crash(domain: UInt32)
     case setBar(Bool)
     case reset
 }
@@ -19,6 +20,7 @@ extension SimulatedHostModel {
             fencing.timers[timer] = seconds > 0 ? now + .seconds(seconds) : nil
         case .pause(let domain): return addPause(to: domain, now: now)
         case .unpause(let domain): return removePause(from: domain, now: now)
+        case .crash(let domain): crash(domain, now: now)
         case .setBar(let isOn): setBar(isOn, now: now)
         case .reset: fencing.timers[1] = now
         }

@@ -107,7 +107,9 @@ final class HostDesk {
         case .subscribe:
             connection.isSubscribed = true
             connection.answer(request.id, .subscribed)
-        case .list: connection.answer(request.id, .domains(model.domainReports.map { DomainDocument($0) }))
+        case .list:
+            let documents = model.domainReports.map { DomainDocument($0, hasPCIDevice: model.hasPCIDevice($0.domain)) }
+            connection.answer(request.id, .domains(documents))
         case .facts: connection.answer(request.id, .facts(FactsDocument(model.facts)))
         case .usage: connection.answer(request.id, .usage(model.usageDocuments(at: HostClock.now())))
         case .boot: connection.answer(request.id, .boot(model.boot.description))

@@ -12,6 +12,8 @@ package struct SimulatedCapacity: Hashable, Sendable {
     package var storageRoots: [StorageRoot]
     package var domainTypes: [DomainType]
     package var processor: ProcessorFacts
+    /// The PCI and USB devices, sorted by address.
+    package var devices: [HostDevice] = []
     /// Whether the CPU use differs between guests and over time. Otherwise each guest uses an eighth of its CPUs.
     package var variesLoad = false
 

@@ -32,6 +32,7 @@ package final class SimulatedHolderHost: HolderHost {
         case .stopTimer(let timer): perform(HolderCall.setTimer(timer, seconds: 0))
         case .pause(let domain): perform(HolderCall.pause(domain: domain))
         case .unpause(let domain): perform(HolderCall.unpause(domain: domain))
+        case .crash(let domain): perform(HolderCall.crash(domain: domain))
         case .setBar(let isOn): perform(HolderCall.setBar(isOn))
         case .reboot: perform(HolderCall.reset)
         case .listDomains: listDomains()
@@ -52,7 +53,10 @@ package final class SimulatedHolderHost: HolderHost {
         guard case .domains(let documents) = ask(.list) else { return .failed }
         do {
             let reports = try documents.map { try $0.report() }
-            return .domains(reports.map { HeldDomain(domain: $0.domain, uuid: $0.uuid, canRun: $0.state == .running) })
+            return .domains(
+                zip(reports, documents).map {
+                    HeldDomain(domain: $0.domain, uuid: $0.uuid, canRun: $0.state == .running, hasPCIDevice: $1.hasPCIDevice == true)
+                })
         } catch {
             return .failed
         }

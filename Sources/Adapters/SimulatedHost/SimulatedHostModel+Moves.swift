@@ -89,6 +89,7 @@ extension SimulatedHostModel {
     mutating func beginSend(_ number: UInt32, _ transfer: DomainTransfer, now: MonotonicInstant) throws(SimulatedRefusal) -> SimulatedEffect
     {
         let domain = try requireRunning(number)
+        try requireNoDevice(number)
         if !transfer.isLive { suspendToSend(domain, at: now) }
         return .finishSending(domain: number)
     }

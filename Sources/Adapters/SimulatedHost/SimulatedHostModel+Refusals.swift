@@ -32,6 +32,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     case deviceTaken(String, UInt32)
     case noSuchDrive(String, UInt32)
     case badDevice(String)
+    case unusableDevice(String)
+    case boundByDevice(String)
 
     var message: String {
         switch self {
@@ -65,6 +67,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .deviceTaken(let device, let number): "Domain \(number) already has a device named \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."
         case .badDevice(let device): "The simulated host cannot parse the settings of device \(device)."
+        case .unusableDevice(let name): "The machine cannot get the device \(name) on this server. Look at `ovm server devices`."
+        case .boundByDevice(let name): "The guest's memory cannot be saved or sent, because the guest has the device \(name)."
         case .badCause: "The error text of the injected fault is empty or longer than \(SimulatedHostLimits.causeBytes) bytes."
         case .tooManyFaults: "The simulated host already has \(SimulatedHostLimits.waitingFaults) injected faults, which is its limit."
         case .tooManyIgnoringGuests: "At most \(SimulatedHostLimits.ignoringNames) simulated guests can be set to ignore a shutdown."
@@ -126,6 +130,7 @@ extension SimulatedHostModel {
             throw .noSuchBridge(interface.bridge)
         }
         for path in requirements.diskPaths where !hasStorage(of: path) { throw .noSuchDisk(path) }
+        try requireDevices(of: specification)
     }
 
     func requireRoom(name: String, uuid: UniqueIdentifier, memory: Mebibytes) throws(SimulatedRefusal) {

@@ -22,6 +22,7 @@ extension SimulatedHostModel {
             throw .suspendCutShort(number)
         }
         let domain = try requireRunning(number)
+        try requireNoDevice(number)
         domains[number]?.state = .suspended
         domains[number]?.savedState = path
         record(.paused, domain.identity, at: now)

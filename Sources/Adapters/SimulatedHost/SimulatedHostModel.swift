@@ -63,10 +63,12 @@ package struct SimulatedHostModel: Sendable {
     /// The host's resources. Unmanaged domains count as reserved memory.
     package var facts: ServerFacts {
         let foreign = domains.values.filter { $0.ownership == nil }.reduce(0) { $0 + $1.memory.count }
-        return ServerFacts(
+        var facts = ServerFacts(
             totalMemory: capacity.memory, reservedMemory: capacity.reserve + Mebibytes(foreign), processors: capacity.processors,
             cards: capacity.cards, bridges: capacity.bridges, storageRoots: capacity.storageRoots, domainTypes: capacity.domainTypes,
             hypervisor: "simulated", processor: capacity.processor)
+        facts.devices = capacity.devices
+        return facts
     }
 
     /// The memory available to a new domain. Ended and dying domains still occupy theirs.

@@ -78,7 +78,7 @@ private struct SettingsDocument: Codable {
     var variesLoad: Bool?
 
     private enum CodingKeys: String, CodingKey {
-        case memory, reserve, processors, cards, bridges, storageRoots, domainTypes, durations, sharedFolder, processor, variesLoad
+        case memory, reserve, processors, cards, bridges, storageRoots, domainTypes, durations, sharedFolder, processor, variesLoad, devices
     }
 
     init(_ settings: SimulatedHostSettings) {
@@ -104,6 +104,7 @@ private struct SettingsDocument: Codable {
             storageRoots: try container.decodeIfPresent([StorageRootDocument].self, forKey: .storageRoots) ?? usual.storageRoots,
             domainTypes: try container.decodeIfPresent([String].self, forKey: .domainTypes) ?? usual.domainTypes,
             processor: try container.decodeIfPresent(ProcessorFactsDocument.self, forKey: .processor))
+        facts.devices = try container.decodeIfPresent([SimulatedDeviceDocument].self, forKey: .devices)
         durations = try container.decodeIfPresent(DurationsDocument.self, forKey: .durations)
         sharedFolder = try container.decodeIfPresent(String.self, forKey: .sharedFolder)
         variesLoad = try container.decodeIfPresent(Bool.self, forKey: .variesLoad)
@@ -118,6 +119,7 @@ private struct SettingsDocument: Codable {
         try container.encode(facts.bridges, forKey: .bridges)
         try container.encode(facts.storageRoots, forKey: .storageRoots)
         try container.encode(facts.domainTypes, forKey: .domainTypes)
+        try container.encodeIfPresent(facts.devices, forKey: .devices)
         try container.encodeIfPresent(durations, forKey: .durations)
         try container.encodeIfPresent(sharedFolder, forKey: .sharedFolder)
         try container.encodeIfPresent(variesLoad, forKey: .variesLoad)

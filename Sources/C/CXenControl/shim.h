@@ -24,6 +24,8 @@ typedef struct ovm_xenctrl {
     __typeof__(xc_domain_pause) *_Nullable pause;
     __typeof__(xc_domain_unpause) *_Nullable unpause;
     __typeof__(xc_domain_getinfolist) *_Nullable list;
+    __typeof__(xc_domain_shutdown) *_Nullable shutdown;
+    __typeof__(xc_deassign_device) *_Nullable deassign;
 } ovm_xenctrl;
 
 typedef struct ovm_held_domain {
@@ -46,6 +48,9 @@ static inline bool ovm_xenctrl_open(ovm_xenctrl *_Nonnull xen, const char *_Nonn
     xen->pause = dlsym(library, "xc_domain_pause");
     xen->unpause = dlsym(library, "xc_domain_unpause");
     xen->list = dlsym(library, "xc_domain_getinfolist");
+    xen->shutdown = dlsym(library, "xc_domain_shutdown");
+    xen->deassign = dlsym(library, "xc_deassign_device");
+    if (!xen->shutdown || !xen->deassign) return false;
     if (open_interface && xen->watchdog && xen->pause && xen->unpause && xen->list) xen->handle = open_interface(&silent, &silent, 0);
     return xen->handle != NULL;
 }
@@ -74,6 +79,13 @@ static inline int ovm_xenctrl_watchdog(const ovm_xenctrl *_Nonnull xen, uint32_t
 }
 static inline int ovm_xenctrl_pause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->pause(xen->handle, domain); }
 static inline int ovm_xenctrl_unpause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->unpause(xen->handle, domain); }
+static inline int ovm_xenctrl_crash(const ovm_xenctrl *_Nonnull xen, uint32_t domain) {
+    return xen->shutdown(xen->handle, domain, SHUTDOWN_crash);
+}
+/* Moves a PCI device into Xen's quarantine. ENODEV if the domain does not have the device. */
+static inline int ovm_xenctrl_deassign(const ovm_xenctrl *_Nonnull xen, uint32_t domain, uint32_t sbdf) {
+    return xen->deassign(xen->handle, domain, sbdf);
+}
 
 /* Writes two words to the place that the guest has named for its generation ID. A guest without a place within one page gets nothing. */
 static inline bool ovm_write_generation_id(const char *_Nonnull name, uint32_t domain, const uint64_t *_Nonnull words) {

@@ -85,6 +85,7 @@ static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_conf
     X(libxl_device_disk_list) X(libxl_device_disk_list_free) X(libxl_device_disk_dispose) X(libxl_device_disk_to_json) \
     X(libxl_device_nic_add) X(libxl_device_nic_remove) X(libxl_device_nic_destroy) \
     X(libxl_device_nic_list) X(libxl_device_nic_list_free) X(libxl_device_nic_dispose) X(libxl_device_nic_to_json) \
+    X(libxl_device_pci_init) X(libxl_device_pci_assignable_add) \
     X(xencall_open) X(xencall_close)
 
 #define OVM_XENSTORE_FUNCTIONS(X) \

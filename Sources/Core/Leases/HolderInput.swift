@@ -6,11 +6,14 @@ package struct HeldDomain: Hashable, Sendable {
     package let uuid: UniqueIdentifier
     /// False if the domain is paused or dying.
     package let canRun: Bool
+    /// Whether the pool has passed a PCI device to the domain. A pause does not stop such a device.
+    package let hasPCIDevice: Bool
 
-    package init(domain: UInt32, uuid: UniqueIdentifier, canRun: Bool) {
+    package init(domain: UInt32, uuid: UniqueIdentifier, canRun: Bool, hasPCIDevice: Bool = false) {
         self.domain = domain
         self.uuid = uuid
         self.canRun = canRun
+        self.hasPCIDevice = hasPCIDevice
     }
 }
 
@@ -35,6 +38,8 @@ package enum HostCall: Hashable, Sendable {
     case pause(domain: UInt32)
     /// Takes one pause back. Fails if the domain has none, or is gone.
     case unpause(domain: UInt32)
+    /// Ends the guest like a crash, and cuts its PCI devices off from its memory. It can be repeated. A domain that is gone is no failure.
+    case crash(domain: UInt32)
     /// Bars Domain-0 from the storage, or lifts the bar. Both can be repeated.
     case setBar(Bool)
     /// Makes sure that no storage job of the agent begins another write.
@@ -107,6 +112,8 @@ package enum HolderNotice: Hashable, Sendable {
     case leaseEnded
     case ordered(SessionNumber)
     case frozen(domains: Int)
+    /// The holder has ended a guest with a PCI device.
+    case crashed(domain: UInt32)
     case thawed
     case thawedByHand
     /// The order block has changed during the freeze, so the master may have fenced this server.

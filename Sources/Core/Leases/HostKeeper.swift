@@ -20,6 +20,8 @@ struct HostKeeper: Sendable {
     /// The domains that are not known to be unprotected. Nil if a new list is needed.
     private var protected: [HeldDomain]?
     private var isListOutdated = false
+    /// The domains that this process has crashed in this freeze.
+    private var crashed: Set<UInt32> = []
     private var areJobsStopped = false
     private var isBarred = false
     /// The last finding since all domains were paused. Nil if a new one is needed.
@@ -67,6 +69,7 @@ struct HostKeeper: Sendable {
         isGuarded = false
         wasSafe = false
         hasWarned = false
+        crashed = []
         areJobsStopped = false
         writes = nil
         retryAt = nil
@@ -120,7 +123,7 @@ struct HostKeeper: Sendable {
         case .setBar(false): precondition(areTimersRight || !memory.mayHoldWrites, "the bar would let a write pass without a lease")
         case .setTimer: precondition(memory.leaseEnd != nil || isSafe(memory), "the watchdog is fed without a lease or a whole freeze")
         case .stopTimer(1): precondition(protected?.isEmpty == true, "the watchdog is disarmed beside a protected domain")
-        case .pause, .setBar(true): precondition(memory.isFrozen && memory.leaseEnd == nil, "a freeze under a valid lease")
+        case .pause, .crash, .setBar(true): precondition(memory.isFrozen && memory.leaseEnd == nil, "a freeze under a valid lease")
         case .stopTimer, .listDomains, .stopStorageJobs, .findUnfinishedWrites, .reboot: break
         }
     }
@@ -177,6 +180,10 @@ struct HostKeeper: Sendable {
                 if domain.canRun, !memory.stoppedDomains.contains(domain.domain) { memory.stoppedDomains.append(domain.domain) }
                 return .pause(domain: domain.domain)
             }
+        }
+        if let domain = protected.first(where: { $0.hasPCIDevice && !crashed.contains($0.domain) }) {
+            wasSafe = false
+            return retryAt == nil ? .crash(domain: domain.domain) : nil
         }
         if memory.configuration?.hasStorageJobs == true, !areJobsStopped {
             wasSafe = false
@@ -250,6 +257,9 @@ struct HostKeeper: Sendable {
             memory.pauses.removeAll { $0.domain == domain }
             memory.pauses.append(HolderMemory.Pauses(domain: domain, count: count))
         case (.unpause(let domain), _): if answer != .done { memory.stoppedDomains.removeAll { $0 == domain } }
+        case (.crash(let domain), .done):
+            crashed.insert(domain)
+            effects.append(.notice(.crashed(domain: domain)))
         case (.setBar(let isOn), .done):
             isBarred = isOn
             memory.mayBeBarred = isOn

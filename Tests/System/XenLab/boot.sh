@@ -81,6 +81,14 @@ start() {
   [ "$TOOLS" != 1 ] || initrd=$IMAGE/dom0-tools.cpio
   [ "$PYGRUB" != 1 ] || initrd=$IMAGE/dom0-pygrub.cpio
   [ "$SYSTEMD" != 1 ] || initrd=$IMAGE/dom0-systemd.cpio
+  local devices=()
+  if [ "$PASSTHROUGH" = 1 ]; then
+    initrd=$IMAGE/dom0-passthrough.cpio
+    truncate -s 8M "$own.nvme" "$own.stick"
+    devices=(-machine q35 -device intel-iommu,intremap=on -device pcie-root-port,id=slot1,chassis=1
+      -drive "file=$own.nvme,format=raw,if=none,id=nvme" -device nvme,bus=slot1,drive=nvme,serial=nvme
+      -drive "file=$own.stick,format=raw,if=none,id=stick" -device qemu-xhci,p3=0 -device usb-storage,id=stick,port=2,drive=stick)
+  fi
   # Disable the scrubbing of memory and the protection against speculation, because they are slow in emulation.
   local xen="console=com1 com1=115200,8n1 loglvl=warning guest_loglvl=warning bootscrub=0 spec-ctrl=no xpti=0 pv-l1tf=0"
   xen+=" ucode=no edd=off edid=no dom0_mem=${DOM0_MEMORY}M,max:${DOM0_MEMORY}M dom0_max_vcpus=$CPUS ${XEN_ARGUMENTS:-}"
@@ -107,7 +115,7 @@ start() {
   date +%s.%N > "$own.started"
   timeout --kill-after=10 "$LIFE" "${clock[@]}" "$qemu" -name "xen$id" -pidfile "$own.pid" \
     -accel "tcg,thread=$threads,tb-size=${TRANSLATION_CACHE:-256}" "${counting[@]}" -cpu "$cpu" -smp "$CPUS" -m "$MEMORY" -rtc base=utc \
-    -nodefaults -no-user-config -display none -vga none -no-reboot \
+    -nodefaults -no-user-config -display none -vga none -no-reboot "${devices[@]}" \
     -kernel "$IMAGE/xen" -append "$xen" -initrd "$kernel $dom0,$initrd" \
     -serial "file:$own.log" -monitor "unix:$own.monitor,server=on,wait=off" \
     -netdev "user,id=control,restrict=on,$ports" \

@@ -19,6 +19,7 @@ HVM=${HVM:-0}                  # 1: include the device model and firmware for HV
 TOOLS=${TOOLS:-0}              # 1: the same, and restic, thin_delta and the programs for NBD. Domain-0 then needs 768 MiB.
 PYGRUB=${PYGRUB:-0}            # 1: the same as TOOLS, and Python with pygrub.
 SYSTEMD=${SYSTEMD:-0}          # 1: systemd is the first process of Domain-0. Not together with HVM.
+PASSTHROUGH=${PASSTHROUGH:-0}  # 1: an IOMMU and devices for guests, with HVM and systemd. Needs build-passthrough.sh.
 RELEASE=${RELEASE:-12}         # The Debian of Domain-0 in shared.sh: 12 or 13. All other scripts have 12.
 DISK=${DISK:-2048}             # MiB of a server's own disk, as a sparse file.
 SPARE=${SPARE:-0}              # MiB of one more disk, which is empty; 0 for none.

@@ -10,6 +10,7 @@ package final class XenHolderHost: HolderHost {
     private var xen = ovm_xenctrl()
     private let bar: StorageBar
     private let writes = WriteInspector()
+    private let claims = DeviceClaims()
     /// The reason why this server cannot protect machines, if the start has shown one.
     package let obstacle: String?
 
@@ -49,6 +50,7 @@ package final class XenHolderHost: HolderHost {
             writes.discardFinding()
             return ovm_xenctrl_pause(&xen, domain) == 0 ? .done : .failed
         case .unpause(let domain): return ovm_xenctrl_unpause(&xen, domain) == 0 ? .done : .failed
+        case .crash(let domain): return crash(domain) ? .done : .failed
         case .setBar(let isOn):
             // The next freeze may have only a lock, and so no pause.
             if !isOn { writes.discardFinding() }
@@ -70,14 +72,24 @@ package final class XenHolderHost: HolderHost {
         return (1...timer).contains { _ in ovm_xenctrl_watchdog(&xen, 0, seconds) == timer }
     }
 
+    /// The guest ends first. So it never continues without its devices, also if the holder is killed here.
+    private func crash(_ number: UInt32) -> Bool {
+        guard ovm_xenctrl_crash(&xen, number) == 0 else { return errno == ESRCH }
+        guard let domain = domains()?.first(where: { $0.domain == number }) else { return false }
+        return pciDevices(of: domain.uuid).allSatisfy { ovm_xenctrl_deassign(&xen, number, $0.sbdf) == 0 || errno == ENODEV }
+    }
+
+    private func pciDevices(of domain: UniqueIdentifier) -> [DeviceAddress] { claims.addresses(of: domain).filter { $0.bus == .pci } }
+
     private func domains() -> [HeldDomain]? {
         var all: [HeldDomain] = []
         var part = [ovm_held_domain](repeating: ovm_held_domain(), count: Int(ovm_domains_of_list))
         while true {
             let count = Int(ovm_xenctrl_list(&xen, (all.last?.domain ?? 0) + 1, &part))
             guard count >= 0 else { return nil }
-            all += part[..<count].map {
-                HeldDomain(domain: $0.number, uuid: UniqueIdentifier(high: $0.uuid_high, low: $0.uuid_low), canRun: $0.can_run)
+            for found in part[..<count] {
+                let uuid = UniqueIdentifier(high: found.uuid_high, low: found.uuid_low)
+                all.append(HeldDomain(domain: found.number, uuid: uuid, canRun: found.can_run, hasPCIDevice: !pciDevices(of: uuid).isEmpty))
             }
             if count < part.count { return all }
         }

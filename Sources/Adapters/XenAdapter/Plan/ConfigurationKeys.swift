@@ -142,6 +142,8 @@ enum KeyReason {
         switch key {
         case "device_model":
             return "The key `device_model` is ignored, as in xl. Use `device_model_override` to choose another device model."
+        case "pci", "usbdev":
+            return "The key `\(key)` is ignored. Give the device a name (`ovm device add`), and list that name in `pool_devices`."
         case _ where hardwareOnly.contains(key) && type != .hvm:
             return "The key `\(key)` is ignored. It applies to hvm machines only, and this machine is \(type.rawValue)."
         case "timer_mode" where type == .pv: return "The key `timer_mode` is ignored, because Xen has no timer modes for pv machines."

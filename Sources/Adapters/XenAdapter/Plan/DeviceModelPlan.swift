@@ -6,13 +6,17 @@ import PoolModel
 /// xenstore, so it cannot serve paravirtualized disks.
 package struct DeviceModelPlan: Hashable, Sendable {
     package var isRestricted: Bool
+    /// Whether the vm.cfg itself asks for a device model that is not root.
+    private(set) var isRestrictionDemanded = false
 
     init(type: PoolModel.DomainType, _ platform: PlatformPlan, _ disks: [DiskPlan], keys: inout ConfigurationKeys) {
         guard type == .hvm else {
             isRestricted = false
             return
         }
-        isRestricted = keys.flag("dm_restrict") ?? (platform.deviceModelVersion != .traditional)
+        let choice = keys.flag("dm_restrict")
+        isRestrictionDemanded = choice == true || platform.deviceModelUser != nil
+        isRestricted = choice ?? (platform.deviceModelVersion != .traditional)
         guard isRestricted, let index = disks.firstIndex(where: \.isServedByDeviceModel) else { return }
         isRestricted = false
         keys.warn(

@@ -18,6 +18,7 @@ package struct XenDomainPlan: Hashable, Sendable {
     package var hardware: HardwarePlan?
     package var disks: [DiskPlan]
     package var interfaces: [InterfacePlan]
+    package var pciDevices: [DeviceAddress] = []
     /// The paravirtualized screens.
     package var displays: [DisplayPlan]
     /// The socket of the channel to `qemu-ga` (`guest_agent`). Nil for hvm domains, which have it as a serial port.
@@ -44,6 +45,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         try self.init(
             configuration, name: specification.name.text, uuid: specification.uuid, requirements: specification.requirements)
         if configuration.settings.hasGenerationID { hardware?.generationID = specification.generationID.map { GenerationID($0) } }
+        try passDevices(of: specification)
     }
 
     /// Plans a domain.
@@ -79,6 +81,8 @@ package struct XenDomainPlan: Hashable, Sendable {
                 ["vncdisplay", "vnclisten"].first { keys.isSet($0) } ?? "vfb",
                 "The display number is ignored, because the display has no port. Open the display through the pool.")
         }
+        // The pool turns these names into the devices of the specification.
+        _ = keys.take("pool_devices")
         let hasAgent = keys.flag("guest_agent") == true
         warnings = keys.finish()
         if hasAgent { serveGuestAgent(at: GuestAgentSocket(of: uuid).path) }

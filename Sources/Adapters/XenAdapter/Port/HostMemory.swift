@@ -16,6 +16,9 @@ struct HostMemory {
     var reserved: Mebibytes?
     /// The storage roots at the last answer of their file systems.
     var storageRoots: [StorageRoot] = []
+    /// The PCI and USB devices at the last reading.
+    var devices: [HostDevice] = []
+    var devicesReadAt: ContinuousClock.Instant?
     /// Whether the missing answer of the storage has been logged.
     var isStorageSilent = false
     /// The domains that have gone but whose disks are still being synced, with the time of the last log line about each.

@@ -21,6 +21,15 @@ extension XenHypervisor {
             processor: XenProcessorReading(info).facts(LinuxProcessor(), info.domainTypes))
     }
 
+    func readDevices(_ context: XenContext) throws(XenFailure) -> [HostDevice] {
+        let devices = DeviceInventory(hasIOMMU: try context.physicalInfo().cap_hvm_directio).read()
+        memory.withLock {
+            $0.devices = devices
+            $0.devicesReadAt = ContinuousClock.now
+        }
+        return devices
+    }
+
     /// Returns the memory that is not available to the pool. The count fails while domains are being built or destroyed. The last value is
     /// used then.
     private func reservedMemory(_ context: XenContext) throws(XenFailure) -> Mebibytes {

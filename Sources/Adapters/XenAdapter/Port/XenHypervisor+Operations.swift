@@ -28,6 +28,7 @@ extension XenHypervisor {
             if let uuid {
                 DisplaySocket(of: uuid).remove()
                 GuestAgentSocket(of: uuid).remove()
+                deviceClaims.remove(uuid)
                 try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid))
             }
         case .suspend(let domain, let savedState): try suspend(domain, to: savedState, operation.words, context)
@@ -134,6 +135,11 @@ extension XenHypervisor {
             throw XenFailure(what, reason: error.reason)
         }
         try awaitMemory(for: configuration, what, context)
+        do throws(FileFailure) {
+            try deviceClaims.begin(specification.uuid, devices: specification.devices) { mayExist($0, context) }
+        } catch { throw XenFailure(what, reason: error.reason) }
+        defer { deviceClaims.endBuild(of: specification.uuid) }
+        try DeviceHandover(context, what).prepare(specification.devices)
         // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
         if try !list(context).contains(where: { $0.name == specification.name.text && $0.state != .dying }) {
             ConsoleLogFolder().claim(specification.name, for: specification.ownership)
@@ -173,6 +179,15 @@ extension XenHypervisor {
     private func releaseDisksOfGoneDomains(_ store: XenStore, _ context: XenContext) {
         let backends = DiskBackends(store)
         for domain in backends.servedDomains where isGone(domain, context) { backends.remove(of: domain) }
+    }
+
+    /// Xen reports a domain as dying only after it has taken the domain's devices back.
+    private func mayExist(_ uuid: UniqueIdentifier, _ context: XenContext) -> Bool {
+        var isFound = false
+        do throws(XenFailure) {
+            try forEachDomain(context) { info in isFound = isFound || (!info.dying && Self.uuid(of: info) == uuid) }
+        } catch { return true }
+        return isFound
     }
 
     private func isGone(_ domain: UInt32, _ context: XenContext) -> Bool {

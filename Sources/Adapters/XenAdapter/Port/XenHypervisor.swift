@@ -13,11 +13,14 @@ package final class XenHypervisor: HypervisorPort {
     let log: Logger
     /// The data that this adapter keeps between calls.
     let memory = Mutex(HostMemory())
+    let deviceClaims = DeviceClaims()
     private let storageRoots: [String]
     /// The threads for reading domains and server resources.
     private let lookers = CallThreads(most: 4, mostWaiting: 64)
     /// The thread for file systems. They can hang independently of Xen, so domain queries must not wait for them.
     private let rootLookers = CallThreads(most: 1, mostWaiting: 0)
+    /// The thread for PCI and USB devices. A broken device can block its files in /sys.
+    private let deviceLookers = CallThreads(most: 1, mostWaiting: 0)
     /// The threads for monitoring. Monitoring may send more requests while Xen hangs, so the agent's own queries must not wait for them.
     let usageLookers = CallThreads(most: 2, mostWaiting: 2)
     /// The threads for changes.
@@ -46,6 +49,8 @@ package final class XenHypervisor: HypervisorPort {
     static let timeout = Duration.seconds(20)
     /// The timeout for the file systems of the storage roots.
     private static let storageTimeout = Duration.seconds(5)
+    /// The time for which a list of the PCI and USB devices is used again. A large server needs a thousand system calls for it.
+    private static let deviceListLife = Duration.seconds(10)
     /// The interval at which a call that is still running is logged.
     static let slowness = Duration.seconds(30)
     /// The advice after a query has failed or is stuck in libxl.
@@ -78,7 +83,20 @@ package final class XenHypervisor: HypervisorPort {
 
     package func facts() async throws(HypervisorError) -> ServerFacts {
         let roots = await currentRoots()
-        return try await look("read the server's resources") { context throws(XenFailure) in try self.facts(context, roots) }
+        var found = try await look("read the server's resources") { context throws(XenFailure) in try self.facts(context, roots) }
+        found.devices = await currentDevices()
+        return found
+    }
+
+    /// Returns the PCI and USB devices. While one of them does not answer, the last known list is returned.
+    private func currentDevices() async -> [HostDevice] {
+        let former = memory.withLock { $0.devices }
+        if let time = memory.withLock({ $0.devicesReadAt }), ContinuousClock.now < time + Self.deviceListLife { return former }
+        do throws(HypervisorError) {
+            return try await look("list the devices", on: deviceLookers, timeout: Self.storageTimeout) { context throws(XenFailure) in
+                try self.readDevices(context)
+            }
+        } catch { return former }
     }
 
     /// Returns the storage roots. While their file systems do not answer, the last known state is returned.

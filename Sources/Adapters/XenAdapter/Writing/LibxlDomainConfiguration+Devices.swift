@@ -1,4 +1,5 @@
 import CXenLight
+import PoolModel
 
 extension LibxlDomainConfiguration {
     func writeDisks(_ disks: [DiskPlan]) {
@@ -21,6 +22,14 @@ extension LibxlDomainConfiguration {
         }
         pointer.pointee.nics = array
         pointer.pointee.num_nics = Int32(interfaces.count)
+    }
+
+    func writePCIDevices(_ addresses: [DeviceAddress]) {
+        guard !addresses.isEmpty else { return }
+        let array = XenMemory.array(of: libxl_device_pci.self, count: addresses.count)
+        for (index, address) in addresses.enumerated() { array[index] = library.function(at: address) }
+        pointer.pointee.pcidevs = array
+        pointer.pointee.num_pcidevs = Int32(addresses.count)
     }
 
     /// Writes the channel to `qemu-ga`. A Linux guest has it as /dev/hvc1.

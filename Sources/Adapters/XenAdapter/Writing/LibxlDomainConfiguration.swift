@@ -30,6 +30,7 @@ package final class LibxlDomainConfiguration {
         if let hardware = plan.hardware { writeHardware(hardware) }
         writeDisks(plan.disks)
         writeInterfaces(plan.interfaces)
+        writePCIDevices(plan.pciDevices)
         writeDisplays(plan.displays)
         if let socket = plan.agentChannel { writeAgentChannel(socket) }
         keepEndedDomains()

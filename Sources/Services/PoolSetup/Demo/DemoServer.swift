@@ -36,7 +36,14 @@ struct DemoServer: Sendable {
             // The hosts have a common shared storage, as in a real pool: a virtual machine that is suspended on one host can be resumed on
             // another.
             let shared = URL(filePath: directory.path).deletingLastPathComponent().appending(path: "shared").path
-            let settings = "{ \"sharedFolder\": \(Self.quoted(shared)), \"variesLoad\": \(variesLoad) }\n"
+            let settings = """
+                { "sharedFolder": \(Self.quoted(shared)), "variesLoad": \(variesLoad), "devices": [
+                  { "address": "0000:01:00.0", "product": "1000:0097", "label": "SAS controller", "obstacle": "used-by-domain-0" },
+                  { "address": "0000:03:00.0", "product": "144d:a808", "label": "NVMe controller" },
+                  { "address": "1-2", "product": "0529:0001", "label": "Licence dongle" }
+                ] }
+
+                """
             try directory.write(Array(settings.utf8), to: directory.simulatedFile)
         }
         host = try ChildProcess.start(

@@ -181,8 +181,8 @@ final class SimulatedHolder {
         switch call {
         case .setTimer(let timer, let seconds): return set(timer, to: .nanoseconds(trueLength(of: .seconds(seconds))), now)
         case .stopTimer(let timer): _ = server.host.setWatchdog(timer, to: .zero, now: now)
-        case .listDomains:
-            return .domains(server.host.domainReports.map { HeldDomain(domain: $0.domain, uuid: $0.uuid, canRun: canRun($0)) })
+        case .listDomains: return .domains(server.host.domainReports.map { held($0) })
+        case .crash(let number): server.host.crash(number, now: now)
         case .pause(let number):
             leases.checks.holderPauses(number, on: server, pool)
             return server.host.addPause(to: number, now: now) ? .done : .failed
@@ -197,6 +197,10 @@ final class SimulatedHolder {
         case .reboot: leases.reset(server)
         }
         return .done
+    }
+
+    private func held(_ report: DomainReport) -> HeldDomain {
+        HeldDomain(domain: report.domain, uuid: report.uuid, canRun: canRun(report), hasPCIDevice: server.host.hasPCIDevice(report.domain))
     }
 
     /// Xen lists a guest that has ended or is suspended as not paused, unless it has a pause.

@@ -1,0 +1,157 @@
+import Foundation
+import PoolModel
+import Testing
+import XenAdapter
+
+/// A folder with the /sys and /proc of a server. It has a card behind a root port, and a USB controller with a dongle.
+private final class DeviceTree {
+    static let card = "0000:00:01.0/0000:01:00.0"
+    static let dongle = "0000:00:14.0/usb1/1-2"
+    let root = NSTemporaryDirectory() + "/ovm-devices-\(UUID())"
+
+    init() throws {
+        try addFunction("0000:00:01.0", code: "060400")
+        try addFunction(Self.card, code: "010802")
+        try addFunction("0000:00:14.0", code: "0c0330")
+        try add(Self.dongle, to: "bus/usb/devices", ["idVendor": "0529", "idProduct": "0001", "product": "Dongle\u{1b}"])
+        try add("0000:00:14.0/usb1/1-3", to: "bus/usb/devices", ["idVendor": "0001", "idProduct": "0001", "bDeviceClass": "09"])
+        try makeFolder(above: "run/xen/file")
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    func obstacle(of address: String = "0000:01:00.0", hasIOMMU: Bool = true) throws -> DeviceObstacle? {
+        let device = DeviceInventory(hasIOMMU: hasIOMMU, root: root).read().first { $0.address.text == address }
+        return try #require(device).obstacle
+    }
+
+    func addFunction(_ place: String, code: String) throws {
+        try add(place, to: "bus/pci/devices", ["class": "0x\(code)", "vendor": "0x8086", "device": "0x10d3", "reset": ""])
+    }
+
+    func add(_ place: String, to list: String, _ files: [String: String] = ["uevent": ""]) throws {
+        for (name, text) in files { try write("sys/devices/\(place)/\(name)", text + "\n") }
+        try link("\(list)/\(URL(filePath: place).lastPathComponent)", to: place)
+    }
+
+    func link(_ node: String, to place: String) throws {
+        try makeFolder(above: "sys/\(node)")
+        try FileManager.default.createSymbolicLink(atPath: "\(root)/sys/\(node)", withDestinationPath: "\(root)/sys/devices/\(place)")
+    }
+
+    func write(_ path: String, _ text: String) throws {
+        try makeFolder(above: path)
+        try Data(text.utf8).write(to: URL(filePath: "\(root)/\(path)"))
+    }
+
+    private func makeFolder(above path: String) throws {
+        let folder = URL(filePath: "\(root)/\(path)").deletingLastPathComponent()
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+    }
+}
+
+struct PassthroughTests {
+    private func device(_ text: String, allowsRoot: Bool = true) throws -> AssignedDevice {
+        let address = try #require(DeviceAddress(text))
+        return AssignedDevice(name: "one", address: address, product: DeviceProduct(vendor: 0x529, product: 1), allowsRoot: allowsRoot)
+    }
+
+    private func plan(_ devices: [AssignedDevice], _ type: DomainType, _ lines: String = "", maximum: Int? = nil) throws -> XenDomainPlan {
+        let text = "name = 't'; memory = 64; kernel = '/boot/vmlinuz'; pool_devices = ['one']\n\(lines)"
+        var specification = try Scene.specification(text, type: type, maximumMemory: maximum)
+        specification.devices = devices
+        return try XenDomainPlan(specification)
+    }
+
+    @Test("the list has no bridge and no hub, and only PCI needs an IOMMU and a reset")
+    func lists() throws {
+        let tree = try DeviceTree()
+        unlink("\(tree.root)/sys/devices/0000:00:14.0/reset")
+
+        let devices = DeviceInventory(hasIOMMU: true, root: tree.root).read()
+
+        let lines = devices.map { "\($0.address) \($0.product) \($0.label)" }
+        #expect(lines == ["0000:00:14.0 8086:10d3 USB controller", "0000:01:00.0 8086:10d3 NVMe controller", "1-2 0529:0001 Dongle"])
+        #expect(devices.map(\.obstacle) == [.noReset, nil, nil])
+        #expect(try tree.obstacle(hasIOMMU: false) == .noIOMMU)
+        #expect(try tree.obstacle(of: "1-2", hasIOMMU: false) == nil)
+    }
+
+    @Test(
+        "each use by Domain-0 keeps the card, also through an NVMe disk with several paths",
+        arguments: [
+            ("proc/self/mountinfo", "25 1 259:17 / / rw - ext4 /dev/root rw\n"), ("proc/swaps", "/dev/nvme0n1p1   partition\t1\n"),
+            ("sys/class/block/nvme0n1p1/holders/md0", ""), ("sys/fs/btrfs/one/devices/nvme0n1p1", ""),
+            ("sys/class/block/loop0/loop/backing_file", "/dev/nvme0n1p1\n"),
+            ("sys/bus/xen-backend/devices/vbd-1-768/physical_device", "103:11\n"),
+            ("sys/class/net/eth0/flags", "0x1003\n"), ("sys/class/net/eth0/upper_bond0", ""),
+            ("sys/bus/pci/devices/0000:01:00.0/boot_vga", "1\n"),
+        ])
+    func findsUse(file: String, text: String) throws {
+        let tree = try DeviceTree()
+        let subsystem = "virtual/nvme-subsystem/nvme-subsys0"
+        try tree.add("\(DeviceTree.card)/nvme/nvme0", to: "class/nvme")
+        try tree.add(subsystem, to: "class/nvme-subsystem", ["nvme0": ""])
+        try tree.add("\(subsystem)/nvme0n1/nvme0n1p1", to: "class/block")
+        try tree.link("dev/block/259:17", to: "\(subsystem)/nvme0n1/nvme0n1p1")
+        try tree.add("\(DeviceTree.card)/net/eth0", to: "class/net", ["flags": "0x1002"])
+        #expect(try tree.obstacle() == nil)
+
+        try tree.write(file, text)
+
+        #expect(try tree.obstacle() == .usedByDomain0)
+        #expect(try tree.obstacle(of: "1-2") == nil)
+    }
+
+    @Test("a second function shares the card, unless ACS is on")
+    func findsNeighbours() throws {
+        let tree = try DeviceTree()
+        let header = String(repeating: "\0", count: 0x100) + "\u{0d}\0\u{01}\0\u{0c}\0"
+        try tree.addFunction("0000:00:01.0/0000:01:00.1", code: "020000")
+
+        try tree.write("sys/devices/\(DeviceTree.card)/config", header + "\0\0")
+        #expect(try tree.obstacle() == .sharedFunction)
+        try tree.write("sys/devices/\(DeviceTree.card)/config", header + "\u{0c}\0")
+        #expect(try tree.obstacle() == nil)
+        #expect(try tree.obstacle(of: "0000:01:00.1") == .sharedFunction)
+    }
+
+    @Test("a claim holds a device and its controller until the domain has gone, also for a new agent", arguments: ["1-2", "00:14.0"])
+    func holdsClaims(address: String) throws {
+        let tree = try DeviceTree()
+        let claims = DeviceClaims(root: tree.root)
+        let second = UniqueIdentifier(high: 0, low: 2)
+        let wanted = [try device(address)]
+
+        try claims.begin(Scene.uuid, devices: [try device("1-2")]) { _ in false }
+        #expect(throws: FileFailure.self) { try claims.begin(second, devices: wanted) { _ in false } }
+        claims.endBuild(of: Scene.uuid)
+        #expect(throws: FileFailure.self) { try DeviceClaims(root: tree.root).begin(second, devices: wanted) { _ in true } }
+        try claims.begin(second, devices: wanted) { _ in false }
+
+        #expect(claims.addresses(of: Scene.uuid).isEmpty)
+        #expect(DeviceClaims(root: tree.root).addresses(of: second) == wanted.map(\.address))
+    }
+
+    @Test("libxl gets a PCI function, and QEMU a USB port with its product")
+    func writesDevices() throws {
+        let planned = try plan([device("0001:83:1f.5"), device("1-2.4")], .hvm)
+
+        let printed = try Scene.libxl(planned)
+
+        let numbers = ["domain", "bus", "dev", "func"].map { printed["pcidevs"][0][$0].number }
+        #expect(numbers == [1, 0x83, 0x1f, 5])
+        #expect(printed["b_info"]["extra_hvm"][3].text == "usb-host,bus=ovm-usb.0,port=1,hostbus=1,hostport=2.4,vendorid=1321,productid=1")
+        #expect(!planned.deviceModel.isRestricted && !planned.warnings.map(\.key).contains("pool_devices"))
+        #expect(try plan([device("01:00.0", allowsRoot: false)], .pv).platform.hostMemoryMap == true)
+    }
+
+    @Test("a device is refused for the wrong type, without the right to root, and with spare memory")
+    func refusesPlans() {
+        #expect(throws: XenRefusal.self) { try plan([device("01:00.0")], .pvh) }
+        #expect(throws: XenRefusal.self) { try plan([device("1-2")], .pv) }
+        #expect(throws: XenRefusal.self) { try plan([device("1-2", allowsRoot: false)], .hvm) }
+        #expect(throws: XenRefusal.self) { try plan([device("1-2")], .hvm, "dm_restrict = 1") }
+        #expect(throws: XenRefusal.self) { try plan([device("01:00.0")], .hvm, maximum: 128) }
+    }
+}
