@@ -95,6 +95,7 @@ export const ACTIONS = table({
     word: "Replace", noun: "the authority of", danger: DESTRUCTIVE,
     warning: "Browsers that trust the present authority warn again. Unused join tokens become invalid.",
   },
+  "delete-device": deletion("device", "The pool deletes only the name and its grants. The data on the device stays."),
   "delete-network": deletion("network", "Each server removes the devices that it has made for the network. A server's own bridge stays."),
   "remove-firewall-rule": deletion("the rule", undefined, "Remove"),
   "remove-cloud-init": deletion("the cloud-init settings of", "The user data is lost. The guest keeps what cloud-init has set.", "Remove"),

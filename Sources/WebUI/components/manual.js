@@ -13,6 +13,7 @@ const PAGES = new Map([
   ["vms:configuration", "reference/vm-cfg"],
   ["new-machine", "how-to/create-machines"],
   ["servers", "how-to/servers"],
+  ["servers:devices", "how-to/passthrough"],
   ["storage", "how-to/storage"],
   ["networks", "how-to/networks"],
   ["backups", "how-to/backup"],

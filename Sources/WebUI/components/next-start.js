@@ -23,6 +23,7 @@ const facts = (values) => [
   ["Display", values.asksForDisplay ? "on" : "off"],
   ["Disks", values.disks.map(({ device, path }) => `${device} (${path?.split("/").pop() ?? "empty"})`).join(", ") || "none"],
   ["Networks", values.networks.join(", ") || "none"],
+  ["PCI and USB", values.devices?.join(", ") || "none"],
 ];
 
 /**

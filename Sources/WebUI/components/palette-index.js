@@ -212,6 +212,7 @@ export const COMMANDS = [
   { title: "New machine", also: "vm", page: "new-machine", role: "user" },
   { title: "Import a machine", also: "vm ova vmware", page: "new-machine?from=import", role: "user" },
   { title: "Rehearse a fault", also: "rehearsal", page: "rehearsal", when: ({ account }) => account?.seesWholePool },
+  { title: "Devices", also: "pci usb passthrough", page: "servers?tab=devices" },
   { title: "Rules", also: "affinity", page: "servers?tab=rules" },
   { title: "Failures", also: "failover capacity", page: "servers?tab=failures" },
   { title: "Balance", also: "load", page: "servers?tab=balance", when: ({ account }) => account?.seesWholePool },

@@ -21,6 +21,7 @@ const KINDS = [
   ["account/", "Accounts"],
   ["group/", "Groups"],
   ["rule/", "Rules"],
+  ["device/", "Devices"],
   ["pool/", "Pool"],
   ["token/", "Join tokens"],
 ];

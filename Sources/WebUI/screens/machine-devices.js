@@ -16,6 +16,7 @@ import { Table } from "../components/table.js";
 import { ResizeDialog, MoveDialog, Moves } from "../components/volume-parts.js";
 import { CloudInit } from "./machine-cloud-init.js";
 import { Firewall, Interfaces } from "./machine-network.js";
+import { MachinePassthrough } from "./passthrough.js";
 
 const NEW = "new";
 
@@ -302,6 +303,7 @@ export function Devices({ machine, detail, view, canAct }) {
           <${CloudInit} machine=${machine} detail=${detail} canAct=${canAct} />
         </div>
       `}
+      <${MachinePassthrough} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
     </div>
     ${attaching && html`
       <${AttachDialog}

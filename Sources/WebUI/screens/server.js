@@ -20,6 +20,7 @@ import { FenceDialog, leaseNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 import { Table } from "../components/table.js";
+import { ServerDevices } from "./passthrough.js";
 
 /** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
 export function DeadDialog({ server, view, onClose }) {
@@ -175,6 +176,7 @@ export function ServerScreen({ name }) {
     machines: [`Machines ${machines.length}`, Machines],
     load: ["Load", Load],
     hardware: ["Hardware", Hardware],
+    ...(mayAct(session, "manager") && { devices: ["Devices", ServerDevices] }),
     history: ["History", Events],
   };
   const total = server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 1;

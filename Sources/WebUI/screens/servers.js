@@ -13,6 +13,7 @@ import { Status } from "../components/icon.js";
 import { MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
 import { Meter, Table } from "../components/table.js";
 import { Balance, Failures } from "./capacity.js";
+import { PoolDevices } from "./passthrough.js";
 
 /** @param {API.Server} server @param {keyof API.Resources} field */
 const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
@@ -206,6 +207,7 @@ export function ServersScreen() {
         rules: [`Rules${broken ? ` (${broken} violated)` : ""}`, Rules],
         failures: ["Failures", Failures],
         ...(session.account?.seesWholePool && { balance: ["Balance", Balance] }),
+        devices: ["Devices", PoolDevices],
       }}
       view=${view}
       canAct=${mayChange}
