@@ -1,0 +1,126 @@
+#!/usr/bin/env bash
+# PCI and USB passthrough on real Xen, under the units of the package. Each server has an NVMe disk behind an IOMMU, and a USB stick.
+#
+#   passthrough.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
+#
+# The parts, by default all: refusals pv hvm lease. Only `lease` needs more than one server.
+# The test reads the writes of the guests from the files behind the emulated disks.
+program=$(realpath "${1:?PROGRAM}")
+parts=${*:2} all_parts="refusals pv hvm lease"
+servers=1
+[[ " ${parts:-lease} " != *" lease "* ]] || servers="1 2 3"
+export PASSTHROUGH=1 MEMORY=1024 DOM0_MEMORY=640 SLOWDOWN=${SLOWDOWN:-4}
+ELECTION=${ELECTION:-2000}
+. "$(dirname "$0")/agent-steps.sh"
+RAMDISK=/img/guest-passthrough.cpio GUEST_MEMORY=160
+card=0000:01:00.0
+
+# boots SERVER: a server with empty disks, whose Domain-0 has the drivers of both devices.
+boots() {
+  ./boot.sh erase "$1"
+  ./boot.sh start "$1"
+  ./boot.sh wait "$1"
+  servers=$1 free_clocks
+  ./run-binary.sh --copy-only "$1" "$program"
+  in_dom0 "-$1" "drivers nvme xhci-pci usb-storage sd_mod; ln -sf /disk/bin/ovm /usr/bin/ovm
+    cp /host/passthrough/*.service /etc/systemd/system/; until_true $PATIENCE systemctl daemon-reload"
+}
+start_agent() {
+  in_dom0 "-$1" "systemctl start ovm-agent"
+  until_true $PATIENCE 'pool pool master'
+}
+# obstacle ADDRESS: prints why no guest can get this device of the server, or `none`.
+obstacle() {
+  pool server devices "xen$server" -o json | python3 -c 'import json, sys
+print(*[device.get("obstacle", "none") for device in json.load(sys.stdin)["devices"] if device["address"] == sys.argv[1]])' "$1"
+}
+reports() { until_true $PATIENCE "[ \"\$(obstacle $1)\" = $2 ]"; }
+driver() { in_dom0 "basename \$(readlink /sys/bus/pci/devices/$card/driver)"; }
+monitor() {
+  python3 -c 'import socket, sys
+link = socket.socket(socket.AF_UNIX)
+link.connect(sys.argv[1])
+link.sendall(sys.argv[2].encode() + b"\n")
+answer = b""
+while answer.count(b"(qemu)") < 2: answer += link.recv(4096) or sys.exit(1)' "$RUN/1.monitor" "$1"
+}
+# copies NAME nvme|stick: the guest copies a new word from the first block of the disk to the second one.
+copies() {
+  local word=w$RANDOM$RANDOM file=$RUN/$server.$2 node=/dev/nvme0n1 modules="xen-pcifront nvme"
+  [ "$2" = nvme ] || node=/dev/sda modules="xhci-pci usb-storage sd_mod"
+  echo "$word" | dd of="$file" conv=notrunc status=none
+  local commands="drivers $modules; until dd if=$node of=$node count=1 seek=1 conv=fsync; do sleep 1; done"
+  # A line is lost while the guest boots, so it is repeated.
+  timeout $PATIENCE "$program" vm console "$1" --pool "$work/pool.json" > "$work/console" 2>&1 \
+    < <(while printf '\nrun copy %s\n' "$commands" 2>/dev/null; do sleep 30; done) &
+  local reader=$! status=0
+  until_true $PATIENCE "dd if=$file skip=1 count=1 | grep -a $word" || status=$?
+  kill $reader 2>/dev/null || true
+  [ $status = 0 ] || grep -av count= "$work/console" | tail
+  return $status
+}
+
+mkdir -p "$SHARE/passthrough"
+for unit in agent guests lease-holder; do
+  sed "/^\[Service\]/a StandardOutput=append:/var/log/ovm/$unit.log" ../../../Deploy/ovm-$unit.service > "$SHARE/passthrough/ovm-$unit.service"
+done
+needs "a server with an IOMMU boots" './build-passthrough.sh; boots 1'
+needs "a pool is created" 'found; start_agent 1'
+needs "the devices get names" 'reports $card none; reports 1-2 none
+  pool device add card --pci xen1:$card --allow-root
+  pool device add stick --usb xen1:1-2 --allow-root'
+# A PV guest needs a buffer for DMA.
+needs "machines ask for them" 'machine pv pv "iommu=soft swiotlb=2048" "pool_devices = [\"card\"]"
+  KERNEL=/img/vmlinuz CONSOLE=ttyS0 machine hvm hvm "" "pool_devices = [\"card\", \"stick\"]; serial = \"pty\"; vga = \"none\"; vnc = 0"'
+
+if wants refusals; then
+  step "Domain-0 keeps its card and its disk" '
+    for node in net/eth1 block/vda; do
+      address=$(in_dom0 "readlink /sys/class/$node" | grep -o "0000:..:..\..")
+      [ "$(obstacle $address)" = used-by-domain-0 ]
+      refuses Domain-0 device add own --pci xen1:$address
+    done'
+  step "other obstacles are named" '[ "$(obstacle 0000:00:1f.2) $(obstacle 0000:00:02.0)" = "shared-function no-reset" ]'
+  step "an open disk is not taken" '
+    in_dom0 "sleep 9999 </dev/nvme0n1 >/dev/null 2>&1 & echo \$! > /tmp/reader"
+    refuses Domain-0 vm start pv
+    [ "$(driver)" = nvme ]'
+  needs "  the disk is closed" 'in_dom0 "kill \$(cat /tmp/reader)"; rests pv; is pv PoweredOff || pool vm reset-status pv'
+fi
+
+if wants pv; then
+  needs "PV: reads and writes the NVMe disk" 'pool vm start pv; copies pv nvme; [ "$(driver)" = pciback ]; [ -z "$(in_dom0 device_models)" ]'
+  step "  no second machine, no suspend" 'refuses card vm start hvm; refuses device vm suspend pv; [ "$(domains hvm 1)" = 0 ]'
+  step "  again after a new agent and a reboot" 'in_dom0 "systemctl restart ovm-agent"; until_true $PATIENCE "reachable 1"
+    former=$(domain pv); pool vm reboot pv --force; [ "$(domain pv)" -gt "$former" ]; copies pv nvme'
+  step "  stopped" 'pool vm stop pv --force; in_dom0 "xl pci-assignable-list" | grep $card'
+fi
+
+if wants hvm; then
+  step "HVM: reads and writes the NVMe disk" 'pool vm start hvm; copies hvm nvme'
+  step "  and the USB stick" 'copies hvm stick; reports 0000:00:02.0 used-by-domain-0; reports 1-2 none'
+  step "  stopped" 'pool vm stop hvm --force; in_dom0 "xl pci-assignable-list" | grep $card'
+  step "another product in the port is refused" 'monitor "device_del stick"; monitor "device_add usb-mouse,port=2"
+    until_true $PATIENCE "pool server devices xen1 | grep 0627:0001"
+    refuses stick vm start hvm; [ "$(domains hvm 1)" = 0 ]'
+fi
+
+if wants lease; then
+  needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
+  needs "a machine with a card is protected" 'server=2 reports $card none
+    until_true $PATIENCE "pool pool set --ha-slots none"
+    pool device set card --pci xen2:$card
+    pool vm start pv
+    until_true $PATIENCE "of pv protection | grep \"status.: .protected\""
+    server=$(place pv) copies pv nvme'
+  victim=$(place pv)
+  needs "the end of the lease ends the guest" './boot.sh isolate $victim
+    in_dom0 -$victim "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log
+      gone pv || [[ \$(state pv) == *[cd]* ]]; grep has.ended.domain /var/log/ovm/lease-holder.log"'
+  server=$(other "$victim")
+  needs "  it gets the card of the other server" 'until_true $PATIENCE "runs $server pv"; ./boot.sh join $victim
+    until_true $PATIENCE "reachable $victim"; copies pv nvme'
+  step "  the first card is free again" 'in_dom0 -$victim "until_true $PATIENCE gone pv; xl pci-assignable-list" | grep $card'
+fi
+
+[ $failures = 0 ]
