@@ -114,6 +114,12 @@ struct PassthroughTests {
         scene.confirm(PoolScene.two)
         #expect(scene.protection(of: machine) == .on && scene.state.roomForOneFailure().hasRoom)
 
+        var replaced = scene
+        try replaced.plug(into: PoolScene.three, product: 2)
+        let findings = AlertCauses(replaced.state, at: replaced.state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: .zero)
+        #expect(replaced.protection(of: machine) == .off)
+        #expect(findings.map(\.cause.message.code).contains(Message.alertDevicesUnavailable.code))
+
         var full = scene
         _ = try full.runningWithCard("b")
         let refusals = full.state.roomForOneFailure().servers.flatMap(\.misfits).compactMap(\.refusal)

@@ -110,7 +110,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var address: String
     }
 
-    /// A restore only names it, because a server of the same name may have other hardware.
+    /// A restore only lists its locations, because a server of the same name may have other hardware.
     package struct Device: Codable, Hashable, Sendable {
         package var name: String
         /// Each has the server, the address and the product.

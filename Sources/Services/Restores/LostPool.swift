@@ -12,6 +12,7 @@ package enum LostObject: Sendable {
     case group(SavedPool.Group)
     case account(SavedPool.Account)
     case network(CreateNetworkRequest)
+    case device(SavedPool.Device)
     case iso(SavedPool.File, RestoreSource)
     case template(SavedPool.Template, RestoreSource)
     case machine(RestoreSource)
@@ -63,12 +64,7 @@ package enum LostObject: Sendable {
             objects.append(.absent(kind: "repository", name: lost.name, reason: reason))
         }
         objects += (saved.networks ?? []).map(LostObject.network)
-        for lost in saved.devices ?? [] {
-            let places = lost.locations.prefix(PoolLimits.servers).map { "It was at \(APIRefusal.shown($0))." }
-            let grants = lost.groups.prefix(PoolLimits.shortListLength).map { "It was granted to \(APIRefusal.shown($0))." }
-            let sentences = places + grants + ["Name it again with `ovm device create`."]
-            objects.append(.absent(kind: "device", name: lost.name, reason: sentences.joined(separator: " ")))
-        }
+        objects += (saved.devices ?? []).map(LostObject.device)
         objects += saved.isoFiles.map { LostObject.iso($0, source.holder(of: [$0.image], among: backups)) }
         objects += saved.templates.map { LostObject.template($0, source.holder(of: $0.disks.map(\.image), among: backups)) }
         for machine in machines {
@@ -111,7 +107,7 @@ package enum LostObject: Sendable {
     package var source: RestoreSource? {
         switch self {
         case .iso(_, let source), .template(_, let source), .machine(let source): source
-        case .group, .account, .network, .absent, .unsaved, .rule, .target, .plan, .settings: nil
+        case .group, .account, .network, .device, .absent, .unsaved, .rule, .target, .plan, .settings: nil
         }
     }
 
@@ -122,6 +118,7 @@ package enum LostObject: Sendable {
             case .group(let group): ("group", group.name)
             case .account(let account): ("account", account.name)
             case .network(let network): ("network", network.name)
+            case .device(let device): ("device", device.name)
             case .iso(let file, _): ("iso", file.name)
             case .template(let template, _): ("template", template.name)
             case .machine(let source): ("vm", source.backup.subject.name)
@@ -160,7 +157,7 @@ package enum LostObject: Sendable {
         case .settings(let settings): return settings.command(in: state) == nil ? Present() : nil
         case .absent("disk", let name, _): return VolumeName(name).flatMap(state.volume(named:))?.kind == .disk ? Present() : nil
         case .absent("repository", let name, _): return state.repositories.contains { $0.name.text == name } ? Present() : nil
-        case .absent("device", let name, _): return state.devices.contains { $0.name == name } ? Present() : nil
+        case .device(let device): return state.devices.contains { $0.name == device.name } ? Present() : nil
         case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }
@@ -210,7 +207,7 @@ package enum LostObject: Sendable {
             guard let group = GroupName(saved.name).flatMap(state.group(named:)), group.quota == GroupQuota(), saved.quota != group.quota
             else { return nil }
             return (.group(.numbered(group.id), .setQuota(saved.quota)), "The group gets its former quota.")
-        case .account, .network, .iso, .template, .absent, .target, .plan, .settings: return nil
+        case .account, .network, .device, .iso, .template, .absent, .target, .plan, .settings: return nil
         }
     }
 }
@@ -247,6 +244,15 @@ package struct LostObjectReading {
 
     package func command(_ group: SavedPool.Group) throws(APIRefusal) -> PoolCommand {
         .createGroup(GroupDefinition(name: try valid(GroupName(group.name), "name"), quota: group.quota))
+    }
+
+    package mutating func command(_ device: SavedPool.Device) throws(APIRefusal) -> PoolCommand {
+        let name = try valid(PoolDevice.isName(device.name) ? device.name : nil, "name")
+        var change = PoolDeviceChange()
+        change.groups.added = try References.groups(device.groups)
+        notes += device.locations.prefix(PoolLimits.servers).map { "It was at \(APIRefusal.shown($0))." }
+        notes.append("It has no address yet, and no device model may run as root. Check its groups, and use `ovm device set \(name)`.")
+        return .device(name: name, .create(change))
     }
 
     /// Nil for an account that has expired.

@@ -321,12 +321,16 @@ struct SpecTests {
         target.access.compresses = false
         target.access.bandwidth = 50
         for command in [PoolCommand.createRule(rule), .backup(.putPlan(plan, isNew: true))] { try await apply(command, to: old) }
+        var grant = PoolDeviceChange()
+        grant.groups.added = [.numbered(try #require(db.group))]
+        try await apply(.device(name: "dongle", .create(grant)), to: old)
         let former = await view(old)
         let saved = try stored(SavedPool(await old.scene.gateway.state))
 
         var reading = LostObjectReading(former, RestorePoolRequest(target: "vault"))
         try await apply(reading.command(saved.groups[0]), to: new)
         for network in saved.networks ?? [] { try await apply(NetworkHandlers.command(network), to: new) }
+        for device in saved.devices ?? [] { try await apply(reading.command(device), to: new) }
         guard case .createRule(let sameRule)? = try reading.command(saved.rules[0], with: saved.machines),
             case .backup(.putPlan(let samePlan, _))? = try reading.command(saved.plans[0])
         else { throw Scene.Unexpected.stream }
@@ -339,6 +343,9 @@ struct SpecTests {
             group, sameGroup, blank: AccountGroup(id: group.id, name: try #require(GroupName("x")), quota: GroupQuota()),
             except: "id bin changedAt")
         expectWhole(group.quota, sameGroup.quota, blank: GroupQuota())
+        expectWhole(
+            try #require(former.devices.first), try #require(state.devices.first), blank: PoolDevice(name: "x"),
+            except: "locations allowsRoot")
         let lan = try #require(former.network("lan"))
         expectWhole(
             lan, try #require(state.network("lan")), blank: Network(id: lan.id, name: try #require(NetworkName("x")), kind: .private),

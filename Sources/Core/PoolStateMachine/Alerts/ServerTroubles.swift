@@ -1,3 +1,4 @@
+import Placement
 import PoolModel
 
 /// The faults that servers report about themselves. The report of a server that is down keeps an alert open, but opens none.
@@ -15,7 +16,7 @@ struct ServerTroubles {
         servers = state.activeServers.sorted { $0.name < $1.name }
     }
 
-    var findings: [AlertFinding] { fullDisks + checks + networks + slowDisks }
+    var findings: [AlertFinding] { fullDisks + checks + networks + devices + slowDisks }
 
     private func servers(failing code: String) -> [Server] { servers.filter { $0.facts?.failedChecks.codes.contains(code) == true } }
 
@@ -57,6 +58,20 @@ struct ServerTroubles {
             let message = Message.alertNetworkFails(network: name, servers: names(fault.servers), cause: fault.cause)
             return finding("network/\(name.prefix(50))", message, on: fault.servers, object: AlertObject(.network, name))
         }
+    }
+
+    private var devices: [AlertFinding] {
+        var lost: [String] = []
+        var isReported = false
+        for device in state.devices.all {
+            for server in servers where device.location(on: server.id) != nil && device.refusal(on: server.id, server.facts) != nil {
+                lost.append("\(device.name) (\(server.name))")
+                if server.isUp { isReported = true }
+            }
+        }
+        guard !lost.isEmpty else { return [] }
+        let message = Message.alertDevicesUnavailable(devices: Message.naming(lost))
+        return [AlertFinding("devices", .warning, message, extent: lost.count, hold: isReported ? Self.hold : nil)]
     }
 
     private var slowDisks: [AlertFinding] {

@@ -1,3 +1,4 @@
+import Placement
 package import PoolModel
 
 /// The PCI and USB devices that administrators have named. The placements say which of them are in use.
@@ -8,6 +9,9 @@ package struct PoolDeviceTable: Hashable, Sendable {
     package init(_ all: [PoolDevice] = []) { self.all = all }
 
     package subscript(name: String) -> PoolDevice? { all.first { $0.name == name } }
+
+    /// Whether the last report of a server has the device, without an obstacle. A machine may be using it.
+    func works(_ name: String, on server: Server) -> Bool { self[name].map { $0.refusal(on: server.id, server.facts) == nil } ?? false }
 
     /// Those of a machine's devices that it may use.
     func granted(to machine: VirtualMachine) -> [PoolDevice] {

@@ -1,28 +1,33 @@
 import MachineLifecycle
+import Placement
 import PoolModel
 
 /// Keeps the place of the slots and the protection of placements in step with one command. It is made before the command is applied.
 ///
 /// A fault never switches a confirmed protection off: storage and holders fail just when protection is needed. Only a decision does that.
+/// The exception is the loss of the last spare of a machine's device.
 struct ProtectionKeeper {
     private enum Subject {
         /// With the placement and the disks from before the command. A machine that is off counts as protected if a start would
         /// protect it.
         case machine(VirtualMachineID, PlacementEpoch?, wasProtected: Bool, [MachineDisk])
-        /// With the storage that the server saw before the command.
-        case facts(ServerID, SeenStorage)
+        /// With the equipment that the server saw before the command.
+        case facts(ServerID, Equipment)
         case holder(ServerID)
         /// The servers that have a device may change.
         case devices
         case pool
     }
 
-    /// The part of a server's facts that decides which disks are shared.
-    private struct SeenStorage: Equatable {
+    /// The part of a server's facts that decides which disks are shared, and which named devices work.
+    private struct Equipment: Equatable {
         let repositories: [UniqueIdentifier]
         let roots: [StorageRoot]
+        let devices: [String]
 
-        init(_ facts: ServerFacts?) {
+        init(of server: ServerID, _ state: PoolState) {
+            let facts = state.servers[server]?.facts
+            devices = state.devices.all.filter { $0.refusal(on: server, facts) == nil }.map(\.name)
             repositories = facts?.repositories.map(\.identity) ?? []
             roots =
                 facts?.storageRoots.map { StorageRoot(path: $0.path, isShared: $0.isShared, capacity: .zero, identity: $0.identity) } ?? []
@@ -61,8 +66,8 @@ struct ProtectionKeeper {
             guard case .copy(let move)? = step, let volume = state.volumes[move.volumes.old], let id = state.machines(having: volume).first
             else { return .pool }
             return machine(.numbered(id))
-        case .hello(let hello): return .facts(hello.server, SeenStorage(state.servers[hello.server]?.facts))
-        case .serverFacts(let id, _, _): return .facts(id, SeenStorage(state.servers[id]?.facts))
+        case .hello(let hello): return .facts(hello.server, Equipment(of: hello.server, state))
+        case .serverFacts(let id, _, _): return .facts(id, Equipment(of: id, state))
         case .lease(let id, _, .holder): return .holder(id)
         case .device: return .devices
         case .server(_, .remove) where !state.devices.all.isEmpty: return .devices
@@ -88,7 +93,7 @@ struct ProtectionKeeper {
             if case .holder(let id) = subject { affected = [id] }
             if case .devices = subject { affected = state.servers.keys.sorted() }
             if case .facts(let id, let seen) = subject {
-                affected = seen == SeenStorage(state.servers[id]?.facts) ? [id] : state.servers.keys.sorted()
+                affected = seen == Equipment(of: id, state) ? [id] : state.servers.keys.sorted()
             }
         }
         var eventsLeft = state.settings.availability.isOn ? Self.mostEvents : 0

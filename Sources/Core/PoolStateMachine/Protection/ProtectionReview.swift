@@ -120,12 +120,13 @@ package struct ProtectionReview {
         return machine.protection != .off && isAvailable && unsharedDisk(of: machine) == nil && obstacleOfDevices(to: machine) == nil
     }
 
-    /// Nil if two servers have all its devices. Only the addresses that administrators have named count, so no fault changes the answer.
+    /// Nil if two servers have reported all its devices. Without a second server, the end of a lease would end the guest for nothing.
     func obstacleOfDevices(to machine: VirtualMachine) -> Message? {
         let names = machine.requirements.devices
         guard !names.isEmpty else { return nil }
         let equipped = state.activeServers.count { server in
-            server.roles.contains(.virtualMachine) && names.allSatisfy { state.devices[$0]?.location(on: server.id) != nil }
+            if server.id == machine.placement?.server { return true }
+            return server.roles.contains(.virtualMachine) && names.allSatisfy { state.devices.works($0, on: server) }
         }
         return equipped >= 2 ? nil : Message.devicePreventsProtection(devices: names)
     }

@@ -7,6 +7,10 @@ enum PassthroughWords {
         => Check where the device is[: `ovm device show {device}`]. An administrator can name its present address on a server[ with `ovm \
         device set`].
         """,
+        .alertDevicesUnavailable: """
+        These PCI or USB devices are missing, or no guest can get them: {devices}. => Look at the reason[ with `ovm device show`]. \
+        Plug the device in again, or correct its address[ with `ovm device set`].
+        """,
         .allowRootForDevice: "=> An administrator can allow that, at a risk for the server[: `ovm device set {device} --allow-root`].",
         .askForDevice: """
         => Check the name[ with `ovm device ls`]. An administrator can create the device, and grant it to the machine's group[: `ovm \
@@ -55,7 +59,8 @@ enum PassthroughWords {
         "none" is reserved.
         """,
         .devicePreventsProtection: """
-        No two servers have all its devices ({devices}). => An administrator can add those of a second server[ with `ovm device set`].
+        No second server has all devices of the machine ({devices}). => Check that they are plugged in[: `ovm device ls`]. An \
+        administrator can add those of another server[ with `ovm device set`].
         """,
         .deviceRefused: "Virtual machine {vm} cannot have the device {device}, because {reason}. {remedy}",
         .deviceServerTwice: "The request names server {server} twice. => Give each device of a server its own name.",

@@ -281,6 +281,7 @@ struct PoolRestoreHandlers: Handlers {
         case .group(let group): return try reading.command(group)
         case .account(let account): return try reading.command(account, at: clock.now().wall)
         case .network(let network): return try NetworkHandlers.command(network)
+        case .device(let device): return try reading.command(device)
         case .iso(let file, let source): return try reading.command(file, from: source)
         case .template(let template, let source): return try reading.command(template, from: source, api.review)
         case .rule(let rule, let members): return try reading.command(rule, with: members)
