@@ -21,7 +21,9 @@ struct ProcessorTests {
         let file = "\(scene.folder)/web.cfg"
         try "name = 'web'\ntype = 'pvh'\nkernel = '/boot/vmlinuz'\nmemory = 256\n".write(toFile: file, atomically: true, encoding: .utf8)
         try scene.eventually("alpha's CPUs") { try scene.run("server", "show", "alpha", "--pool", pool).output.contains("CPU features") }
-        _ = try vm("create", "-f", file)
+        _ = try vm("create", "-f", file, "--cpu", "host")
+        #expect(try vm("show", "web", "-o", "json").contains("cpu_features"))
+        _ = try vm("set", "web", "--cpu", "baseline")
         _ = try vm("start", "web")
         let made = try scene.run("pool", "token", "create", "--pool", pool)
         let token = try #require(made.output.split(whereSeparator: \.isWhitespace).map(String.init).first { $0.hasPrefix("ovm1.") })

@@ -27,6 +27,29 @@ struct RoomTests {
         #expect(room.message?.includes(.machineDoesNotFit(server: "alpha", vm: "large")) == true)
     }
 
+    @Test("older CPUs and another vendor are room, also for a guest with all features, because it boots there", arguments: ["A", "B"])
+    func ignoresProcessors(vendor: String) throws {
+        var scene = try twoAndWitness()
+        try scene.offer(7, on: one)
+        try scene.offer(3, vendor: vendor, on: two)
+        var definition = try PoolScene.definition(preferred: [one])
+        definition.requirements.processorMode = .host
+        scene.apply(.createMachine(definition))
+        let id = try #require(scene.state.machines.keys.first)
+        try scene.start(id)
+        scene.observe(id, .running)
+        scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
+        expectRefused(scene.apply(.migrateMachine(id, MigrationRequest(target: two))), .noServerFits)
+        let room = scene.state.roomForOneFailure()
+        #expect(scene.features(of: id) == [7] && room.hasRoom && room.servers[0].protected == [id])
+
+        let session = try #require(scene.state.servers[one]?.session)
+        scene.apply(.lease(server: one, session: session, .fenced(.leaseEnded)), by: .master(two))
+        scene.apply(.startMachine(id), by: .master(two))
+
+        #expect(scene.state.machines[id]?.placement?.server == two && scene.features(of: id) == [3])
+    }
+
     @Test("a start is reported only if it makes the room worse; a machine that waits for its start counts")
     func findsHarmfulStarts() throws {
         var scene = try twoAndWitness()

@@ -26,7 +26,6 @@ package enum ConfigurationEdit {
         if let action = wanted.onCrash, !crashActions.contains(action) {
             throw .badField("onCrash", action, expected: "one of \(crashActions.joined(separator: ", "))")
         }
-        if let mode = wanted.cpu, ProcessorMode(rawValue: mode) == nil { throw .badField("cpu", mode, expected: "one of baseline, host") }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
         throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returns")
@@ -62,9 +61,8 @@ package enum ConfigurationEdit {
             try checkIdentity(of: base.settings, machine, former.settings)
         }
         let edits = edits(wanted, of: machine, base.settings)
-        var removed: Set<String> = wanted.onCrash == MachineEndActions.automaticWord ? ["on_crash"] : []
-        if wanted.cpu == ProcessorMode.baseline.rawValue, base.settings.processorMode != .baseline { removed.insert(ProcessorMode.key) }
-        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices)
+        let removed: Set<String> = wanted.onCrash == MachineEndActions.automaticWord ? ["on_crash"] : []
+        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices, cpu: wanted.cpu)
         let text = try hardware.applied(
             to: try edited { () throws(DomainConfigurationError) in try base.setting(edits, removing: removed) })
         try checkMaximum(wanted, of: machine)
@@ -145,7 +143,6 @@ package enum ConfigurationEdit {
         if let maximum = wanted.maximumVirtualCPUs { edits.append(ValueEdit("maxvcpus", .number(maximum))) }
         if let order = wanted.bootOrder { edits.append(ValueEdit("boot", .text(order))) }
         if let action = wanted.onCrash, action != MachineEndActions.automaticWord { edits.append(ValueEdit("on_crash", .text(action))) }
-        if let mode = wanted.cpu, mode != ProcessorMode.baseline.rawValue { edits.append(ValueEdit(ProcessorMode.key, .text(mode))) }
         if let isOn = wanted.display { edits += settings.displayEdits(isOn: isOn) }
         if let text = wanted.description { edits.append(ValueEdit("OVM_description", .text(text))) }
         return edits

@@ -42,6 +42,11 @@ extension DomainSettings {
         return ProcessorMode(rawValue: value.flatText)
     }
 
+    package mutating func use(features mode: ProcessorMode) {
+        guard mode != processorMode else { return }
+        self[other: ProcessorMode.key] = mode == .baseline ? nil : SettingValue.text(mode.rawValue)
+    }
+
     /// Chooses the firmware. A pv or pvh machine stays as it is.
     package mutating func use(_ firmware: Firmware) {
         guard let former = self.firmware, former != firmware else { return }

@@ -18,6 +18,7 @@ package struct CreateMachineRequest: APIObject {
     package var devices: [String]?
     package var firmware: String?
     package var os: String?
+    package var cpu: String?
     package var template: String?
     package var repository: String?
     package var disks: [NewDiskRequest]?
@@ -72,6 +73,7 @@ package struct CreateMachineRequest: APIObject {
             Field("devices", .deviceName, "The pool's PCI and USB devices that it gets at each start."),
             Field("firmware", .firmware, "The firmware of an hvm machine; from the template or the vm.cfg if absent, or else `bios`."),
             Field("os", .guestSystem, "The operating system. `windows` chooses hardware that suits Windows, and needs an hvm machine."),
+            Field("cpu", .processorMode, "The guest's CPU features; from the template or the vm.cfg if absent, or else `baseline`."),
             Field("template", .templateName, "The name of the template whose disks are cloned."),
             Field(
                 "repository", .repositoryName,

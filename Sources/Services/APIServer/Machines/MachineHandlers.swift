@@ -40,7 +40,7 @@ struct MachineHandlers: Handlers {
     func createMachine(_ request: APIRequest, _ wanted: CreateMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
         var guest = try NewGuest(
             interfaces: wanted.interfaces, firewall: wanted.firewall, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
-        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices)
+        let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices, cpu: wanted.cpu)
         let draft = try await MachineDraftHandlers(api: api).draft(of: wanted, request)
         let text = try hardware.applied(to: try wanted.addingSettings(to: draft?.machine.text ?? wanted.configuration ?? ""))
         let read = try MachineReading(text, named: wanted.name)

@@ -20,8 +20,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             from a template gets its address, its host name and your SSH keys through cloud-init. So does any machine with --ip or with an \
             option such as --ssh-key. A Windows machine gets cloud-init settings only with such an option.
 
-            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware, --os, --boot, --device and \
-            --description. \
+            With -f, you supply your own vm.cfg, and the pool stores it unchanged, except for --firmware, --os, --boot, --device, \
+            --cpu and --description. \
             Only administrators may use settings that give access to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
@@ -42,6 +42,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
     @OptionGroup var hardware: GuestHardwareOptions
+    @Option(help: "The guest gets the CPU features that all servers have, or all those of its own server. `host` can limit migrations.")
+    var cpu: ConfiguredArguments.Features?
     @Option(
         help: ArgumentHelp("All PCI and USB devices of the pool that it gets at a start, or `none`.", valueName: "device,device"),
         completion: .deviceNames)
@@ -101,6 +103,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             try guest.add(to: &request)
             (request.firmware, request.os) = (hardware.firmware, hardware.os)
             request.devices = device.values()
+            request.cpu = cpu?.rawValue
             (request.bootOrder, request.description) = (boot, description)
             request.protect = autostart.protect?.rawValue
             request.tags = tag.isEmpty ? nil : tag
