@@ -45,6 +45,16 @@ struct BaselineTests {
         #expect(scene.features(of: first) == [1] && scene.features(of: second) == [5])
     }
 
+    @Test("a guest that booted without a record gets all features of its server")
+    func recordsFormerGuests() throws {
+        var scene = try pool()
+        let id = try scene.runMachine(on: one)
+        try scene.offer(1, on: two)
+        try scene.offer(3, on: one)
+
+        #expect(scene.features(of: id) == [3])
+    }
+
     @Test("another vendor has its own baseline, and takes no migration")
     func separatesVendors() throws {
         var scene = try pool(3, 3)

@@ -110,8 +110,11 @@ package struct MachineStep: Sendable {
         var placement = MachinePlacement(
             server: server.id, epoch: machine.epoch, session: server.session, domain: .notStarted(origin), order: order)
         placement.isConfirmed = server.isHeard
-        placement.processor =
-            placement.isBooting ? servers.processor(for: machine.requirements, bootingOn: server.id) : machine.processor
+        if let savedState = placement.savedState {
+            placement.processor = savedState.processor ?? servers.wholeProcessor(of: savedState.server, for: machine.requirements)
+        } else {
+            placement.processor = servers.processor(for: machine.requirements, bootingOn: server.id)
+        }
         // A restart on the same server keeps the protection.
         placement.protection = machine.placement?.protection ?? .off
         machine.phase = .placed(placement)
@@ -203,8 +206,12 @@ package struct ServerDirectory: Sendable {
 
     /// The CPU that a guest gets if it boots on this server now. Nil if the server has not reported its CPUs.
     package func processor(for needs: MachineRequirements, bootingOn server: ServerID) -> GuestProcessor? {
-        let own = servers[server]?.facts?.processor?.guest(needs.domainType)
+        let own = wholeProcessor(of: server, for: needs)
         return needs.processorMode == .host ? own : own?.levelled(with: servers.values, as: needs.domainType)
+    }
+
+    fileprivate func wholeProcessor(of server: ServerID, for needs: MachineRequirements) -> GuestProcessor? {
+        servers[server]?.facts?.processor?.guest(needs.domainType)
     }
 
     package subscript(id: ServerID) -> ServerView {

@@ -20,7 +20,7 @@ extension RaftEntry {
         return switch entry.command {
         case .machine(_, .putTag), .machine(_, .deleteTag): 1
         // These may look at every machine, volume or storage job.
-        case .createRule, .rule, .account, .group, .repository, .createTemplate, .network: 128
+        case .createRule, .rule, .account, .group, .repository, .createTemplate, .network, .device: 128
         default: 4
         }
     }

@@ -40,7 +40,7 @@ needs "a machine starts" 'machine web pvh "" "cpuid = [\"1:ecx=xxxxxxxx0xxxxxxxx
 step "its guest has the new features" 'sees web "abm adx aes movbe"'
 needs "the older server joins" 'joins 2 > "$work/joining" 2>&1; until_true $PATIENCE "pool server show xen2 -o json | grep hvmOffer"'
 pool_file
-step "the join names features and machine" 'cat "$work/joining"; grep "movbe, abm, adx" "$work/joining"; grep "stop: web" "$work/joining"'
+step "the join names features and machine" 'cat "$work/joining"; grep "movbe, abm, adx" "$work/joining"; grep "baseline: web" "$work/joining"'
 step "the machine does not migrate there" 'refuses movbe vm migrate web --to xen2'
 step "the machine stops" 'stops web'
 

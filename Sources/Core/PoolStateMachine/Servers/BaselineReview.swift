@@ -50,11 +50,18 @@ struct BaselineReview {
 }
 
 extension PoolState {
-    /// Adds events if a server reports other CPUs than before.
+    /// Adds events if a server reports other CPUs than before, and records the CPUs of its guests that have none.
     ///
     /// - Parameter server: with its former facts.
     mutating func noteProcessors(in facts: ServerFacts, of server: Server) {
         guard let processor = facts.processor, processor != server.facts?.processor, server.roles.contains(.virtualMachine) else { return }
+        // A guest without a record has booted without the baseline. A migration must not make it count as a guest of newer CPUs.
+        for id in machines.on(server.id) {
+            guard var machine = machines[id], machine.processor == nil else { continue }
+            let guest = processor.guest(machine.requirements.domainType)
+            machine.placement?.processor = guest
+            machines.store(machine, at: appliedIndex)
+        }
         let former = activeServers.map { $0.id == server.id ? server : $0 }
         let findings = BaselineReview(view: PoolView(self, seenBy: .everything), servers: former, processor: processor, name: server.name)
             .findings

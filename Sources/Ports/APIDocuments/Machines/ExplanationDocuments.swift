@@ -13,7 +13,7 @@ package struct ExplanationDocument: APIObject {
             Field("chosen", "The name of the server that a start would choose; absent if every server is refused."),
             Field("blockedReason", "The refusal of a start now, whatever the servers are. Absent if there is none."),
             Field("remedy", "The advice that follows `blockedReason`, or the advice if no server can take the unchanged machine."),
-            Field("processorGaps", "The servers whose CPUs cannot take the running guest before its next stop. Absent if there are none."),
+            Field("processorGaps", "The servers whose CPUs cannot take the running guest. Absent if there are none."),
             Field("servers", "All servers: first the candidates, best first, then the refused servers, ordered by name."),
         ])
 

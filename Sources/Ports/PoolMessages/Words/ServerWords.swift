@@ -90,8 +90,8 @@ enum ServerWords {
         create`. The pool will not start the machine while that domain exists. => Run `xl shutdown {domain}` on server {server}.
         """,
         .machinesAboveBaseline: """
-        Some virtual machines have CPU features that server {server} lacks. They cannot migrate to {server}, or resume there, before \
-        their next stop: {vms}{rest? and {rest} more}.
+        Some virtual machines have CPU features that server {server} lacks. They cannot migrate to {server}, or resume there, until \
+        they have booted with the new baseline: {vms}{rest? and {rest} more}.
         """,
         .machinesLeft: "These virtual machines are still on the server: {vms}{rest? and {rest} more}.",
         .maintenanceBegan: "Server {server} is in maintenance and accepts no new virtual machines. {machines}",

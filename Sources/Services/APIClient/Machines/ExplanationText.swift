@@ -15,7 +15,7 @@ package enum ExplanationText {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, for the reasons in the table."
             table.note = "\(explanation.machine) \(verdict)" + (explanation.remedy.map { " \($0.whole)" } ?? "")
         }
-        let gaps = (explanation.processorGaps ?? []).map { " Before its next stop, it cannot migrate \(ProcessorText.line(of: $0))." }
+        let gaps = (explanation.processorGaps ?? []).map { " The running guest cannot migrate \(ProcessorText.line(of: $0))." }
         table.note = (table.note ?? "") + gaps.joined()
         return table
     }
