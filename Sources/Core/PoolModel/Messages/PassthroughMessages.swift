@@ -29,6 +29,7 @@ extension Message {
     package static let deviceListInvalid = Message(code: "device-list-invalid")
     package static let deviceNameInvalid = Message(code: "device-name-invalid")
     package static let devicePreventsProtection = Message(code: "device-prevents-protection")
+    package static let deviceProtectsMachine = Message(code: "device-protects-machine")
     package static let deviceRefused = Message(code: "device-refused")
     package static let deviceServerTwice = Message(code: "device-server-twice")
     package static let deviceWasDeleted = Message(code: "device-was-deleted")

@@ -62,12 +62,23 @@ struct EvacuationReview {
                     machine.migrate(to: target.id, isLive: isLive, bandwidth: nil, task: TaskID(0), copy.directory).machine)
             } catch {
                 // No machine starts on a server that stays in maintenance.
-                let canRestart = machine.status == .running && !server.isInMaintenance
-                plan.staying.append(
-                    EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: error.refusal.message, canRestart: canRestart))
+                let lostDevice = obstacleOfDevices(toRestarting: machine, from: server.id)
+                let canRestart = machine.status == .running && !server.isInMaintenance && lostDevice == nil
+                let cause = lostDevice ?? error.refusal.message
+                plan.staying.append(EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart))
             }
         }
         return plan
+    }
+
+    /// A guest keeps running after its device was unplugged, but it may not be able to start again.
+    private func obstacleOfDevices(toRestarting machine: VirtualMachine, from server: ServerID) -> Message? {
+        do throws(Refused) {
+            try PassthroughReview(of: machine, state).requireDevices(on: server)
+            return nil
+        } catch {
+            return state.placer.decidePlacement(for: machine, without: [server]).chosen == nil ? error.refusal.message : nil
+        }
     }
 
     private func destination(of machine: VirtualMachine, from server: Server) throws(Refused) -> (Server, isLive: Bool, CarriedDisks?) {

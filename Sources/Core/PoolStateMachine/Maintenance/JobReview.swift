@@ -1,5 +1,4 @@
 import MachineLifecycle
-import Placement
 package import PoolModel
 
 /// The next thing that a maintenance job does.
@@ -124,7 +123,7 @@ struct JobReview {
         return (isProtected ? state.protection.obstacle(on: server) : nil).map { .wait($0, limit: limit) } ?? .endStage
     }
 
-    /// The names of the repositories, shared storage roots, bridges and devices that a server had before its reboot, and lacks now.
+    /// The names of the repositories, shared storage roots and bridges that a server had before its reboot, and lacks now.
     private func missingParts(of server: Server, since former: ServerFacts) -> [String] {
         guard let facts = server.facts else { return [] }
         let repositories = state.repositories.values.filter { repository in
@@ -138,9 +137,7 @@ struct JobReview {
         // Programs make and remove bridges without a card at any time.
         let lasting = former.bridges.filter { !$0.cards.isEmpty && (!$0.isNetwork || state.networks[$0.name] != nil) }
         let bridges = lasting.filter { bridge in !facts.bridges.contains { $0.name == bridge.name } }
-        let devices = state.devices.all.filter { $0.refusal(on: server.id, former) == nil && $0.refusal(on: server.id, facts) != nil }
-        let equipment: [String] = bridges.map(\.name) + devices.map(\.name)
-        return repositories.sorted { $0.id < $1.id }.map(\.name.text) + roots.map(\.path) + equipment
+        return repositories.sorted { $0.id < $1.id }.map(\.name.text) + roots.map(\.path) + bridges.map(\.name)
     }
 }
 

@@ -37,7 +37,7 @@ struct PassthroughReview {
         for name in machine.requirements.devices where refusal(of: name, for: machine) == .notGranted { throw refused(name, .notGranted) }
     }
 
-    /// For a saved change at a reboot, which does not pass Placement.
+    /// For a restart on the same server, which does not pass Placement.
     func requireDevices(on server: ServerID) throws(Refused) {
         for name in machine.requirements.devices {
             let found = refusal(of: name, for: machine) ?? state.devices[name]?.refusal(on: server, state.servers[server]?.facts)

@@ -74,6 +74,9 @@ struct PoolDeviceReview {
             guard isAllowed, device.location(on: place.server) == place else {
                 throw Refused(.deviceConflict, .deviceHeld(device: former.name, vm: holder.name))
             }
+            if holder.protection == .on, holder.isProtected, device.locations.count < 2 {
+                throw Refused(.protectionUnavailable, .deviceProtectsMachine(vm: holder.name, device: former.name))
+            }
         }
     }
 }

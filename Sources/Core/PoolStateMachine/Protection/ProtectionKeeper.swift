@@ -121,7 +121,8 @@ struct ProtectionKeeper {
     ) {
         guard wasAvailable, var machine = state.machines[id] else { return }
         guard let placement = machine.placement else {
-            if wasProtected, machine.openDisks != formerDisks, !state.protection.wouldProtect(machine) { Self.noteEnd(of: machine, &state) }
+            let hasChanged = machine.openDisks != formerDisks || !machine.requirements.devices.isEmpty
+            if wasProtected, hasChanged, !state.protection.wouldProtect(machine) { Self.noteEnd(of: machine, &state) }
             return
         }
         let added = machine.openDisks.added(to: formerDisks).map(\.path)

@@ -126,6 +126,7 @@ package struct ProtectionReview {
         guard !names.isEmpty else { return nil }
         let equipped = state.activeServers.count { server in
             if server.id == machine.placement?.server { return true }
+            guard machine.preferredServers.isEmpty || machine.preferredServers.contains(server.id) else { return false }
             return server.roles.contains(.virtualMachine) && names.allSatisfy { state.devices.works($0, on: server) }
         }
         return equipped >= 2 ? nil : Message.devicePreventsProtection(devices: names)

@@ -43,8 +43,8 @@ enum MaintenanceWords {
         .maintenanceChangedMeanwhile: "The task was cancelled, because an operator has changed the maintenance of the server.",
         .migrationOfJobFailed: "The migration of virtual machine {vm} did not succeed. {cause}",
         .missingAfterReboot: """
-        Server {server} has rebooted, but lacks storage, bridges or devices that it had before: {names}. => Check its mounts, its \
-        network and its devices[: `ovm doctor`].{@server-show {server}}
+        Server {server} has rebooted, but lacks storage or bridges that it had before: {names}. => Check its mounts and its network[: \
+        `ovm doctor`].{@server-show {server}}
         """,
         .noOtherServer: "The pool has no other server. => Stop the virtual machine, or add a server to the pool.",
         .noServerNeedsReboot: """

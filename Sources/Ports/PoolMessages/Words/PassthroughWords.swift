@@ -59,8 +59,12 @@ enum PassthroughWords {
         "none" is reserved.
         """,
         .devicePreventsProtection: """
-        No second server has all devices of the machine ({devices}). => Check that they are plugged in[: `ovm device ls`]. An \
-        administrator can add those of another server[ with `ovm device set`].
+        No second server that the machine may use has all its devices ({devices}). => Check that they are plugged in[: \
+        `ovm device ls`]. An administrator can add those of another server[ with `ovm device set`].
+        """,
+        .deviceProtectsMachine: """
+        Virtual machine {vm} must be protected, so a second server must have the device {device}. => Add another server first, or let \
+        the machine run without protection[: `ovm vm set {vm} --protect auto`].
         """,
         .deviceRefused: "Virtual machine {vm} cannot have the device {device}, because {reason}. {remedy}",
         .deviceServerTwice: "The request names server {server} twice. => Give each device of a server its own name.",

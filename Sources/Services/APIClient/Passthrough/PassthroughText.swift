@@ -31,6 +31,13 @@ package enum PassthroughText {
         return list
     }
 
+    package static func nextStep(for device: PoolDeviceDocument) -> String {
+        let use = "Give it to a machine with `ovm vm set NAME --device \(device.name)`."
+        guard !device.allowRoot else { return use }
+        let consent = "An hvm machine needs a device model that runs as root. Allow that with `ovm device set \(device.name) --allow-root`."
+        return device.locations.contains { $0.bus == "usb" } ? "Only hvm machines can use it. \(consent)" : "\(use) \(consent)"
+    }
+
     /// The devices of a machine, as a part of a list of changes.
     static func change(to devices: [String]) -> String { devices.isEmpty ? "no devices" : "devices \(devices.joined(separator: " and "))" }
 

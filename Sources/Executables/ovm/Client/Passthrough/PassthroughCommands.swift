@@ -71,7 +71,7 @@ struct PassthroughCommands: AsyncParsableCommand {
                 var request = CreateDeviceRequest(name: name)
                 request.settings = try settings.request()
                 let device = try await client.call(PassthroughAPI.createPoolDevice, body: request)
-                try console.confirm(device, "Device \(name) was created. Give it to a machine with `ovm vm set NAME --device \(name)`.")
+                try console.confirm(device, "Device \(name) was created. \(PassthroughText.nextStep(for: device))")
             }
         }
     }
