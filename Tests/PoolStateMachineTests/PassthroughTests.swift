@@ -88,6 +88,23 @@ struct PassthroughTests {
         scene.refuses(.device(name: "card", .change(PoolScene.card(on: [PoolScene.two]))), with: .becauseDeviceInDomain0)
     }
 
+    @Test("a USB controller and a device at its port do not get two names")
+    func linksController() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let server = try #require(scene.state.servers[PoolScene.two])
+        var facts = try #require(server.facts)
+        var dongle = HostDevice(address: try #require(DeviceAddress("1-2")), product: facts.devices[0].product, label: "")
+        dongle.controller = facts.devices[0].address
+        facts.devices.append(dongle)
+        scene.apply(.serverFacts(server: server.id, session: server.session, facts), by: .server(server.id))
+        let naming = PoolCommand.device(name: "dongle", .create(PoolScene.card(on: [server.id], at: "1-2")))
+
+        scene.refuses(naming, with: .deviceAddressNamed(device: "card"))
+        scene.apply(.device(name: "card", .delete))
+        scene.apply(naming)
+        scene.refuses(.device(name: "card", .create(PoolScene.card(on: [server.id]))), with: .deviceAddressNamed(device: "dongle"))
+    }
+
     @Test("a guest and its device stay together, and an evacuation says so")
     func bindsGuest() throws {
         var scene = try PoolScene.withCard(on: [PoolScene.two])

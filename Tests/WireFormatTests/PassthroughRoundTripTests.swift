@@ -15,6 +15,7 @@ struct PassthroughRoundTripTests {
             totalMemory: .zero, reservedMemory: .zero, processors: 1, cards: [], bridges: [], storageRoots: [], domainTypes: [],
             hypervisor: "")
         facts.devices = [HostDevice(address: address, product: product, label: "key", obstacle: .usedByDomain0)]
+        facts.devices[0].controller = DeviceAddress("00:14.0")
         var change = PoolDeviceChange()
         change.locations = [.init(server: .numbered(ServerID(1)), address: address), .init(server: .numbered(ServerID(2)), address: nil)]
         change.groups.added = [.numbered(GroupID(4))]

@@ -9,6 +9,7 @@ extension WireHostDevice {
         address = device.address.text
         product = device.product.description
         label = device.label
+        controller = device.controller?.text ?? ""
         obstacle = device.obstacle?.rawValue ?? ""
     }
 
@@ -16,6 +17,7 @@ extension WireHostDevice {
         var device = HostDevice(
             address: try WireField.present(DeviceAddress(address), "device.address"),
             product: try WireField.present(DeviceProduct(product), "device.product"), label: label)
+        device.controller = DeviceAddress(controller)
         guard !obstacle.isEmpty else { return device }
         let known: DeviceObstacle = try WireField.choice(obstacle, "device.obstacle")
         device.obstacle = known

@@ -81,6 +81,8 @@ package struct HostDevice: Hashable, Sendable {
     /// For people: its class or its own name. A device chooses that name, so only printable ASCII is kept.
     package let label: String
     package var obstacle: DeviceObstacle?
+    /// The PCI function to which a USB device is connected. A guest with that function gets the device too.
+    package var controller: DeviceAddress?
 
     package init(address: DeviceAddress, product: DeviceProduct, label: String, obstacle: DeviceObstacle? = nil) {
         self.address = address

@@ -137,7 +137,7 @@ package struct ServerFacts: Hashable, Sendable {
             sum + bridge.cards.reduce(bridge.name.utf8.count + perItem) { $0 + $1.utf8.count + perItem }
         }
         let roots = storageRoots.reduce(connections.listedBytes) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
-        let devices = devices.reduce(0) { $0 + $1.label.utf8.count + 4 * perItem }
+        let devices = devices.reduce(0) { $0 + $1.label.utf8.count + 5 * perItem }
         let equipment = cards + bridges + roots + devices
         return equipment + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
             + (repositories.count * 2 + failedChecks.listedRepositories) * perItem

@@ -14,7 +14,12 @@ enum NextStartKeeper {
         case .discard: return nil
         case .save(let wanted): return try approve(wanted, hasDevices: false, of: machine, state)
         case .saveWithDevices(let wanted): return try approve(wanted, hasDevices: true, of: machine, state)
-        case nil: return machine.nextStart(afterResizeTo: change.memory, change.virtualCPUs)
+        case nil:
+            // The saved change would bring back a device that this change takes away.
+            if machine.nextStart != nil, let edit = change.configuration, edit.requirements.devices != machine.requirements.devices {
+                throw Refused(.machineStateForbids, .savedChangeExists(vm: machine.name))
+            }
+            return machine.nextStart(afterResizeTo: change.memory, change.virtualCPUs)
         }
     }
 

@@ -22,10 +22,12 @@ struct PassthroughReview {
         let isAdministrator = state.mayReachHosts(state.context.principal)
         // After the loss of a pool, its machines come back before anybody has named the devices of the new servers.
         if isAdministrator, former == nil { return }
+        // The owner of a machine need not be in its group.
+        let isMember = machine.group != nil && state.usableMachines(of: state.context.principal).sees(owner: nil, group: machine.group)
         for name in names {
             if let former, former.requirements.devices.contains(name) {
                 if refusal(of: name, for: former) != nil { continue }
-            } else if machine.group == nil, !isAdministrator {
+            } else if !isMember, !isAdministrator {
                 throw refused(name, .notGranted)
             }
             if let found = refusal(of: name, for: machine) { throw refused(name, found) }

@@ -57,10 +57,16 @@ struct PoolDeviceReview {
     }
 
     private func location(at address: DeviceAddress, on server: Server, for name: String) throws(Refused) -> PoolDevice.Location {
-        if let other = state.devices.all.first(where: { $0.name != name && $0.location(on: server.id)?.address == address }) {
-            throw Refused(.deviceConflict, .deviceAddressNamed(address: address.text, server: server.name, device: other.name))
+        let reported = server.facts?.devices ?? []
+        let found = reported.first { $0.address == address }
+        let carried = reported.filter { $0.controller == address }.map(\.address)
+        for other in state.devices.all where other.name != name {
+            guard let taken = other.location(on: server.id)?.address else { continue }
+            let isLinked = taken == found?.controller || carried.contains(taken)
+            guard taken == address || isLinked else { continue }
+            let message = Message.deviceAddressNamed(address: taken.text, server: server.name, device: other.name, linked: isLinked)
+            throw Refused(.deviceConflict, message)
         }
-        let found = server.facts?.devices.first { $0.address == address }
         if let found, found.obstacle == nil { return PoolDevice.Location(server: server.id, address: address, product: found.product) }
         let refusal = found?.obstacle.map { DeviceRefusal.obstacle($0) } ?? DeviceRefusal.absent
         throw Refused(.deviceConflict, .deviceAddressUnusable(server: server.name, address: address.text, reason: refusal.reason))

@@ -31,7 +31,8 @@ enum PassthroughWords {
         .becauseDeviceTaken: "another virtual machine uses the device",
         .cannotGiveDevice: "cannot provide the device {device}, because {reason}",
         .deviceAddressNamed: """
-        The device at {address} of server {server} already has the name {device}. => Use that name, or take the server out of it[: `ovm \
+        The device at {address} of server {server} already has the name {device}.{linked? A guest with a USB controller also gets \
+        all devices at its ports.} => Use that name, or take the server out of it[: `ovm \
         device set {device} --remove-server {server}`].
         """,
         .deviceAddressUnusable: """
