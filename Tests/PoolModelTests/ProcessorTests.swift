@@ -97,6 +97,16 @@ struct ProcessorTests {
         #expect(new.gap(to: silent) == nil && silent.gap(to: new) == nil)
     }
 
+    @Test("a missing hint about speed is no gap, but a missing immunity is")
+    func weighsBits() throws {
+        // The words 8 and 9 have ssb-no and fsrm.
+        let new = try #require(Self.facts(Self.skylake + ":04000000:00000010"))
+        let old = try #require(Self.facts(Self.skylake + ":00000000:00000000"))
+
+        #expect(new.features.lacking(in: old.features) == ["ssb-no", "fsrm"])
+        #expect(new.gap(to: old)?.features == ["ssb-no"] && new.gap(to: old)?.isOnlyAboutFlaws == true)
+    }
+
     @Test("counts and texts out of bounds are refused, and the types are in the order of their declaration")
     func boundsFacts() {
         #expect(Self.facts()?.liveDomainTypes == [.pv, .hvm])

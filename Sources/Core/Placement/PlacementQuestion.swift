@@ -206,6 +206,8 @@ package struct SavedStatePlace: Hashable, Sendable {
         if candidate != server, let hypervisor, let refusal = facts.refusalOfGuest(fromXen: hypervisor, on: name) { return refusal }
         // A resumed guest keeps using the CPU features that it found at boot. Its own server may have lost some of them since.
         guard let processor, let other = facts.processor, let gap = processor.gap(to: other, as: type) else { return nil }
+        // An update has revealed a flaw that the guest was exposed to before. That is no reason to discard its memory.
+        if candidate == server, gap.isOnlyAboutFlaws { return nil }
         return .processorDiffers(gap, from: name)
     }
 

@@ -25,7 +25,7 @@ package struct GuestProcessor: Hashable, Sendable {
         guard vendor.isEmpty || other.vendor.isEmpty || vendor == other.vendor else {
             return ProcessorGap(features: [], vendor: other.vendor)
         }
-        let missing = features.lacking(in: other.offer(to: type).maximum)
+        let missing = features.lacking(in: other.offer(to: type).maximum).filter { !ProcessorFeature.hintNames.contains($0) }
         return missing.isEmpty ? nil : ProcessorGap(features: missing, vendor: nil)
     }
 

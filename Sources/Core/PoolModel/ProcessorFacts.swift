@@ -102,6 +102,9 @@ package struct ProcessorGap: Hashable, Sendable {
     /// The manufacturer of the other CPUs, if it differs.
     package let vendor: String?
 
+    /// Whether only bits such as `mds-no` are missing. The guest would work, but would not protect itself against these flaws.
+    package var isOnlyAboutFlaws: Bool { vendor == nil && features.allSatisfy { $0.hasSuffix("-no") } }
+
     package init(features: [String], vendor: String?) {
         self.features = features
         self.vendor = vendor

@@ -5,10 +5,12 @@ package struct ProcessorFeature: Hashable, Sendable {
     package let word: Int
     package let mask: UInt32
 
-    /// The features that a guest relies on, in Xen's order. Each server on which the guest runs must have them.
+    /// The features that a guest gets only if all servers have them, in Xen's order.
     package static let capabilities = all.filter { !warningNames.contains($0.name) }
     /// The bits that make a guest protect itself against a flaw of the CPU. Xen can set them on CPUs without that flaw too.
     package static let warnings = all.filter { warningNames.contains($0.name) }
+    /// The capabilities that only say which of two ways is faster. A guest works without them, and is as safe.
+    static let hintNames = ["ibrs-always", "stibp-always", "ibrs-fast", "fsrm", "fzrm", "fsrs", "fsrcs", "amd-fsrs", "amd-fsrc", "fsrsc"]
     /// The number of words that have names.
     package static var wordCount: Int { table.count }
 

@@ -88,9 +88,13 @@ extension PoolView {
         let needs = machine.nextStart?.requirements ?? machine.requirements
         guard needs.processorMode == .host, machine.processor == nil || machine.nextStart != nil else { return nil }
         let hosts = processorsByName
+        // Few servers differ in their CPUs, so each kind is compared once.
+        var takers: [GuestProcessor: [ServerName]] = [:]
         return hosts.compactMap { host -> MigrationReachDocument? in
             let guest = host.facts.guest(needs.domainType)
-            let targets = hosts.filter { $0.name != host.name && guest.gap(to: $0.facts, as: needs.domainType) == nil }.map { $0.name.text }
+            let names: [ServerName] = takers[guest] ?? hosts.filter { guest.gap(to: $0.facts, as: needs.domainType) == nil }.map { $0.name }
+            takers[guest] = names
+            let targets = names.filter { $0 != host.name }.map(\.text)
             return targets.count == hosts.count - 1 ? nil : MigrationReachDocument(server: host.name.text, targets: targets)
         }
     }
