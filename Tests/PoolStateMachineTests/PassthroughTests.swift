@@ -68,6 +68,9 @@ struct PassthroughTests {
         try scene.stop(first, force: true)
         scene.refuses(.startMachine(second), with: .becauseDeviceTaken)
         scene.observe(first, .stopped(.requested, cause: .empty))
+        var lingering = scene
+        lingering.see([UnmanagedDomain(machine: first, domain: 3, epoch: PlacementEpoch(1))], by: PoolScene.two)
+        lingering.refuses(.startMachine(second), with: .becauseDeviceTaken)
         try scene.start(second)
 
         let machine = try #require(scene.state.machines[second])
@@ -130,6 +133,11 @@ struct PassthroughTests {
         scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three]))))
         scene.confirm(PoolScene.two)
         #expect(scene.protection(of: machine) == .on && scene.state.roomForOneFailure().hasRoom)
+
+        var fragile = try #require(scene.state.machines[machine])
+        fragile.phase = .off(.stopped)
+        fragile.requirements.endActions.onCrash = .destroy
+        #expect(scene.state.protection.obstacle(to: fragile)?.code == Message.deviceNeedsRestart.code)
 
         var replaced = scene
         try replaced.plug(into: PoolScene.three, product: 2)

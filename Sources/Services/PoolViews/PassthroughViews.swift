@@ -11,7 +11,7 @@ extension PoolDeviceDocument {
             var document = DeviceLocationDocument(
                 server: server.name.text, bus: location.address.bus.rawValue, address: location.address.text,
                 product: location.product.description, status: "free")
-            if state.reservations(on: server.id).devices.contains(device.name) {
+            if state.isUsed(device: device.name, on: server.id) {
                 document.status = "in-use"
                 document.vm = state.holder(ofDevice: device.name, on: server.id)?.text
             }

@@ -28,6 +28,7 @@ extension Message {
     package static let deviceLimitReached = Message(code: "device-limit-reached")
     package static let deviceListInvalid = Message(code: "device-list-invalid")
     package static let deviceNameInvalid = Message(code: "device-name-invalid")
+    package static let deviceNeedsRestart = Message(code: "device-needs-restart")
     package static let devicePreventsProtection = Message(code: "device-prevents-protection")
     package static let deviceProtectsMachine = Message(code: "device-protects-machine")
     package static let deviceRefused = Message(code: "device-refused")

@@ -97,7 +97,7 @@ enum NextStartKeeper {
             let keeper = ProtectionKeeper(before: .machine(.numbered(machine.id), .change(MachineChange())), state)
             state.machines.lastAddress = approved.lastAddress
             state.machines.store(approved.machine, at: state.appliedIndex)
-            if saved.devices != nil || saved.requirements.devices != machine.requirements.devices { keeper?.follow(&state) }
+            if saved.devices != nil || !(saved.requirements.devices + machine.requirements.devices).isEmpty { keeper?.follow(&state) }
             state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
         } catch {
             state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))

@@ -55,8 +55,14 @@ extension PoolState {
         return .none
     }
 
+    /// The machines whose domains on a server have outlived their placements. Such a domain still has its devices.
+    func formerGuests(of server: ServerID) -> [VirtualMachineID] {
+        servers[server]?.unmanagedDomains.filter { $0.epoch != nil }.map(\.machine) ?? []
+    }
+
     func holder(ofDevice name: String, on server: ServerID) -> VirtualMachine? {
-        let id = machines.on(server).first { machines.stored($0)?.machine.requirements.devices.contains(name) == true }
+        let guests = machines.on(server) + formerGuests(of: server)
+        let id = guests.first { machines.stored($0)?.machine.requirements.devices.contains(name) == true }
         return id.flatMap { machines[$0] }
     }
 }
@@ -71,6 +77,8 @@ extension PoolView {
             return isComplete || !shown.groups.isEmpty ? shown : nil
         }
     }
+
+    package func isUsed(device name: String, on server: ServerID) -> Bool { state.holder(ofDevice: name, on: server) != nil }
 
     /// The machine that uses a device. Nil if there is none, or if the reader does not see it.
     package func holder(ofDevice name: String, on server: ServerID) -> VirtualMachineName? {

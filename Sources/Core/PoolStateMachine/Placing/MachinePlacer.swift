@@ -67,6 +67,9 @@ struct MachinePlacer {
         if let placed = state.machines[machine.id], placed.placement?.server == server.id || placed.migration?.target == server.id {
             reserved.remove(placed.reserved)
         }
+        if !machine.requirements.devices.isEmpty {
+            for id in state.formerGuests(of: server.id) { reserved.devices.formUnion(state.machines[id]?.requirements.devices ?? []) }
+        }
         var candidate = PlacementCandidate(
             server: server.id, name: server.name, availability: availability(of: server), roles: server.roles, facts: server.facts,
             reservations: share?.limiting(reserved, on: server, for: machine.requirements.interfaces) ?? reserved)

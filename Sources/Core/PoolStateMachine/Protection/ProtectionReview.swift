@@ -124,6 +124,9 @@ package struct ProtectionReview {
     func obstacleOfDevices(to machine: VirtualMachine) -> Message? {
         let names = machine.requirements.devices
         guard !names.isEmpty else { return nil }
+        // The end of a lease crashes a guest with a card. After a fault of all servers, only `on_crash` would start it again.
+        let hasCard = names.flatMap { state.devices[$0]?.locations ?? [] }.contains { $0.address.bus == .pci }
+        if hasCard, machine.requirements.endActions.onCrash?.isRestart == false { return Message.deviceNeedsRestart(vm: machine.name) }
         let equipped = state.activeServers.count { server in
             if server.id == machine.placement?.server { return true }
             guard machine.preferredServers.isEmpty || machine.preferredServers.contains(server.id) else { return false }
@@ -186,7 +189,9 @@ package struct ProtectionReview {
             throw Refused(.invalidValue, .slotsAreNoDisk(path: slots.path))
         }
         guard machine.protection == .on else { return }
-        if machine.requirements.devices != former?.requirements.devices, let reason = obstacleOfDevices(to: machine) {
+        let before = former?.requirements
+        let hasChanged = machine.requirements.devices != before?.devices || machine.requirements.endActions != before?.endActions
+        if hasChanged, let reason = obstacleOfDevices(to: machine) {
             throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: reason))
         }
         let repositories = volumes.compactMap { state.repository($0.repository) }.filter(isShared)

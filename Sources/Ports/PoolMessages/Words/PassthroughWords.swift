@@ -59,6 +59,10 @@ enum PassthroughWords {
         The name of a device is not valid. => Use 1 to 63 characters (A-Z a-z 0-9 . _ -), and begin with a letter or a digit. The name \
         "none" is reserved.
         """,
+        .deviceNeedsRestart: """
+        The end of a lease crashes a guest with a PCI device, and this machine is set to stay off after a crash. => Let it restart[: \
+        `ovm vm set {vm} --on-crash auto`].
+        """,
         .devicePreventsProtection: """
         No second server that the machine may use has all its devices ({devices}). => Check that they are plugged in[: \
         `ovm device ls`]. An administrator can add those of another server[ with `ovm device set`].

@@ -57,6 +57,8 @@ struct PassthroughCommands: AsyncParsableCommand {
                 The pool notes the vendor and the product at each address, and checks them before each start. A machine is protected only \
                 if two servers have its devices. Only hvm machines can use a USB device, so that needs --allow-root.
 
+                Each start can choose another server. So never give two disks one name: the guest would find old data.
+
                   ovm device create dongle --usb alpha:1-2 --usb beta:1-4 --group lab --allow-root
                   ovm device create card --pci alpha:0000:03:00.0
                 """)
