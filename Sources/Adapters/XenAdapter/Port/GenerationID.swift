@@ -13,12 +13,14 @@ struct GenerationID: Hashable, Sendable {
     /// Writes the ID into a paused domain that has got its memory from a saved state or a migration.
     ///
     /// libxl must not do that. The guest chooses the address, and libxl 4.17 and 4.20 would write past the end of the mapped page.
-    func write(to domain: UInt32, _ store: XenStore, _ what: String) throws(XenFailure) {
+    ///
+    /// - Parameter isMigrating: such a guest keeps the ID in its memory, so a wrong address cannot hold up an evacuation.
+    func write(to domain: UInt32, isMigrating: Bool, _ store: XenStore, _ what: String) throws(XenFailure) {
         // hvmloader reads this node, if it has not made the ACPI tables yet.
         try store.write("\(words[0]):\(words[1])", to: "/local/domain/\(domain)/platform/generation-id")
-        guard ovm_write_generation_id("libxenctrl.so.\(XenLibraryNames.release)", domain, words) else {
+        guard isMigrating || ovm_write_generation_id("libxenctrl.so.\(XenLibraryNames.release)", domain, words) else {
             throw XenFailure(
-                what, reason: "The generation ID could not be written into the guest's memory. Stop the virtual machine, then start it.")
+                what, reason: "The generation ID could not be written into the guest's memory. Stop the machine by force, then start it.")
         }
     }
 }

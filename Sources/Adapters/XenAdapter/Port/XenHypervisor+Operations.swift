@@ -169,7 +169,7 @@ extension XenHypervisor {
         try record.begin(DiskRecord.Domain(number: domain, uuid: specification.uuid, ownership: specification.ownership))
         for disk in plan.disks { try record.add(disk, to: domain) }
         try record.addForeignDevices(of: domain)
-        try lateGenerationID?.write(to: domain, store, what)
+        try lateGenerationID?.write(to: domain, isMigrating: stream != nil, store, what)
         try store.write("1", to: "/local/domain/\(domain)/\(OwnershipRecord.builtNode)")
         // Until a migration is decided, the saved states of the machine may belong to the placement on the other server.
         if stream == nil { _ = cleaners.submit { self.removeOutdatedSavedStates(specification) } }

@@ -20,5 +20,6 @@ extension Message {
     package static let rollbackMayGoUnnoticed = Message(code: "rollback-may-go-unnoticed")
     package static let snapshotIsFullCopy = Message(code: "snapshot-is-full-copy")
     package static let snapshotLacksFile = Message(code: "snapshot-lacks-file")
+    package static let storageMayBeReplica = Message(code: "storage-may-be-replica")
     package static let suspendsToOwnDisk = Message(code: "suspends-to-own-disk")
 }

@@ -26,18 +26,21 @@ struct GenerationIDs: Sendable {
         let gains = state.machines.generationIDs.gains
         guard !gains.isEmpty else { return }
         state.machines.generationIDs = GenerationIDs()
-        for gain in gains where !isBlank(gain.path, for: gain.machine, state) { renew(gain.machine, &state) }
+        for gain in gains where !isCurrent(gain.path, for: gain.machine, state) { renewWithEvent(gain.machine, &state) }
     }
 
-    private static func isBlank(_ path: String, for machine: VirtualMachineID, _ state: PoolState) -> Bool {
-        guard let volume = state.volumes.at(path), volume.wasMadeEmpty, volume.formerUse == nil else { return false }
+    /// Whether the disk is blank, or was last written under the present ID.
+    private static func isCurrent(_ path: String, for machine: VirtualMachineID, _ state: PoolState) -> Bool {
+        guard let volume = state.volumes.at(path) else { return false }
+        let present = state.machines.stored(machine)?.machine.generationID
+        guard volume.formerUse.map({ $0.generationID == present }) ?? volume.wasMadeEmpty else { return false }
         return state.machines.conflicting(with: MachineDisk(path)).allSatisfy { $0 == machine }
     }
 
     /// Runs after each command that has succeeded.
     static func follow(_ command: PoolCommand, _ state: inout PoolState) {
         guard case .volume(let reference, .adoptFile) = command, let volume = state.volume(reference) else { return }
-        for writer in state.machines.conflicting(with: MachineDisk(state.path(of: volume), .read)) { renew(writer, &state) }
+        for writer in state.machines.conflicting(with: MachineDisk(state.path(of: volume), .read)) { renewWithEvent(writer, &state) }
     }
 
     /// An operator has named another server for the disks. Those that are not shared are copies of an unknown age there.
@@ -45,13 +48,23 @@ struct GenerationIDs: Sendable {
         let written = former.requirements.disks.filter(\.access.isWritten)
         let situation = state.placer.diskSituation(of: former, written)
         let facts = state.servers[server]?.facts
-        if written.contains(where: { !situation.isSame($0.path, on: situation.home?.facts, and: facts) }) { renew(former.id, &state) }
+        if written.contains(where: { !situation.isSame($0.path, on: situation.home?.facts, and: facts) }) {
+            renewWithEvent(former.id, &state)
+        }
     }
 
     /// Refuses an operator's request that the guest would not notice.
     static func requireRenewable(_ machine: VirtualMachine) throws(Refused) {
         guard machine.requirements.domainType == .hvm else { throw Refused(.invalidValue, .generationNeedsHvm(vm: machine.name)) }
         guard machine.placement == nil else { throw Refused(.machineStateForbids, .generationNeedsPowerOff(vm: machine.name)) }
+    }
+
+    /// A creation, a rollback and a restore need no event besides their own.
+    static func renewWithEvent(_ id: VirtualMachineID, _ state: inout PoolState) {
+        let former = state.machines.stored(id)?.machine.generationID
+        renew(id, &state)
+        guard let machine = state.machines[id], machine.generationID != former, machine.requirements.domainType == .hvm else { return }
+        state.context.note(machine, .machineChanged, .generationRenewed(vm: machine.name))
     }
 
     /// A restored pool has the same UUIDs, and a recovered pool uses indexes again. So the pool and the time count too.

@@ -7,7 +7,8 @@ struct ReleasedDisk: Sendable {
 
     static func all(of machine: VirtualMachine, keeping kept: [MachineDisk]) -> [ReleasedDisk] {
         guard machine.requirements.disks != kept else { return [] }
-        let use = FormerUse(machine: machine.id, name: machine.name, owners: ObjectOwners(owner: machine.owner, group: machine.group))
+        var use = FormerUse(machine: machine.id, name: machine.name, owners: ObjectOwners(owner: machine.owner, group: machine.group))
+        use.generationID = machine.generationID
         return machine.requirements.disks.filter { $0.access.isWritten && !kept.contains($0) }.map { ReleasedDisk(path: $0.path, use: use) }
     }
 

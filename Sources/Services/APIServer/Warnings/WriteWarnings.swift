@@ -23,6 +23,7 @@ struct WriteWarnings: Sendable {
 
     init(_ command: PoolCommand, before state: PoolView) {
         self.command = command
+        if case .repository(let reference, .source(let source)) = command { foreseen = Self.warnings(of: source, for: reference, state) }
         guard case .machine(let reference, let request) = command, let found = state.machine(reference) else { return }
         machine = found.id
         formerAddresses = found.reserved.interfaces.flatMap(\.settings.addresses)
@@ -58,6 +59,13 @@ struct WriteWarnings: Sendable {
             return folders.map { Message.repositoryIsTemporary(folder: $0) }
         default: return []
         }
+    }
+
+    /// The pool cannot tell a new address of the storage from a replica.
+    private static func warnings(of source: StorageSource, for reference: RepositoryReference, _ state: PoolView) -> [Message] {
+        let repository = state.repositories.first { reference == .named($0.name) || reference == .numbered($0.id) }
+        guard let former = repository?.source, Set(former.hosts).isDisjoint(with: source.hosts) else { return [] }
+        return [.storageMayBeReplica]
     }
 
     /// The pool accepts a path outside the storage of all servers, because storage can come later.
