@@ -15,7 +15,7 @@ struct HeldServer {
     var time: Int64 = 0
     /// The pauses of each domain. The number of a domain is also its UUID.
     var pauses: [UInt32: Int] = [1: 0, 2: 0]
-    var withPCIDevice: Set<UInt32> = []
+    var withPassthrough: Set<UInt32> = []
     var crashAnswer = HostAnswer.done
     var timers: [UInt32: Int64] = [:]
     var isBarred = false
@@ -109,7 +109,7 @@ struct HeldServer {
                 pauses.sorted { $0.key < $1.key }.map {
                     HeldDomain(
                         domain: $0.key, uuid: UniqueIdentifier(high: 0, low: UInt64($0.key)), canRun: $0.value == 0,
-                        hasPCIDevice: withPCIDevice.contains($0.key))
+                        hasPassthrough: withPassthrough.contains($0.key))
                 })
         case .pause(let domain): pauses[domain]? += 1
         case .unpause(let domain):

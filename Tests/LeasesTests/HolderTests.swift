@@ -46,7 +46,7 @@ struct HolderTests {
     func crashesDomainWithDevice(succeeds: Bool) {
         var server = HeldServer.leased()
         server.pauses[3] = 0
-        server.withPCIDevice = [1, 2]
+        server.withPassthrough = [1, 2]
         server.crashAnswer = succeeds ? .done : .failed
 
         server.elapse(12_000)

@@ -23,6 +23,6 @@ struct PassthroughTests {
         let late = scene.perform(.createPaused(second))
 
         #expect(early == .failed(cause: SimulatedRefusal.deviceTaken("card", 1).message))
-        #expect(late == .done && scene.model.hasPCIDevice(2))
+        #expect(late == .done && scene.model.hasPassthrough(2))
     }
 }

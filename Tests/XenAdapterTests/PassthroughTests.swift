@@ -73,6 +73,7 @@ struct PassthroughTests {
         let lines = devices.map { "\($0.address) \($0.product) \($0.label)" }
         #expect(lines == ["0000:00:14.0 8086:10d3 USB controller", "0000:01:00.0 8086:10d3 NVMe controller", "1-2 0529:0001 Dongle"])
         #expect(devices.map(\.obstacle) == [.noReset, nil, nil])
+        #expect(devices.last?.controller?.text == "0000:00:14.0")
         #expect(try tree.obstacle(hasIOMMU: false) == .noIOMMU)
         #expect(try tree.obstacle(of: "1-2", hasIOMMU: false) == nil)
     }
@@ -85,12 +86,13 @@ struct PassthroughTests {
             ("sys/class/block/loop0/loop/backing_file", "/dev/nvme0n1p1\n"),
             ("sys/bus/xen-backend/devices/vbd-1-768/physical_device", "103:11\n"),
             ("sys/class/net/eth0/flags", "0x1003\n"), ("sys/class/net/eth0/upper_bond0", ""),
-            ("sys/bus/pci/devices/0000:01:00.0/boot_vga", "1\n"),
+            ("sys/bus/pci/devices/0000:01:00.0/boot_vga", "1\n"), ("sys/class/fc_host/host0/port_state", "Online\n"),
         ])
     func findsUse(file: String, text: String) throws {
         let tree = try DeviceTree()
         let subsystem = "virtual/nvme-subsystem/nvme-subsys0"
         try tree.add("\(DeviceTree.card)/nvme/nvme0", to: "class/nvme")
+        try tree.add("\(DeviceTree.card)/fc_host/host0", to: "class/fc_host")
         try tree.add(subsystem, to: "class/nvme-subsystem", ["nvme0": ""])
         try tree.add("\(subsystem)/nvme0n1/nvme0n1p1", to: "class/block")
         try tree.link("dev/block/259:17", to: "\(subsystem)/nvme0n1/nvme0n1p1")

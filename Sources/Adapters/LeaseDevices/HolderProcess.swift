@@ -297,7 +297,7 @@ extension HolderNotice {
         case .leaseEnded: "The lease has ended. The lease holder freezes the protected domains."
         case .ordered(let session): "This server gives up the protected machines of its session \(session)."
         case .frozen(let domains): "The freeze is complete (protected domains: \(domains)). It ends when the master or the storage is back."
-        case .crashed(let domain): "The lease holder has ended domain \(domain), because a pause does not stop its PCI device."
+        case .crashed(let domain): "The lease holder has ended domain \(domain), because a pause does not stop its PCI or USB device."
         case .thawed: "The lease is renewed. The protected domains run again."
         case .thawedByHand: "Root has asked for a thaw. The lease holder renews the lease itself, until the master or the storage is back."
         case .fenceSeen: "The master has begun to fence this server. Only an answer of the master can thaw the protected domains."

@@ -32,10 +32,10 @@ struct DomainDocument: Codable, Sendable {
     let memory: Int
     let virtualCPUs: Int
     let ownership: OwnershipDocument?
-    let hasPCIDevice: Bool?
+    let hasPassthrough: Bool?
 
-    init(_ report: DomainReport, hasPCIDevice: Bool = false) {
-        self.hasPCIDevice = hasPCIDevice ? true : nil
+    init(_ report: DomainReport, hasPassthrough: Bool = false) {
+        self.hasPassthrough = hasPassthrough ? true : nil
         domain = report.domain
         name = report.name
         uuid = report.uuid.description

@@ -108,7 +108,7 @@ final class HostDesk {
             connection.isSubscribed = true
             connection.answer(request.id, .subscribed)
         case .list:
-            let documents = model.domainReports.map { DomainDocument($0, hasPCIDevice: model.hasPCIDevice($0.domain)) }
+            let documents = model.domainReports.map { DomainDocument($0, hasPassthrough: model.hasPassthrough($0.domain)) }
             connection.answer(request.id, .domains(documents))
         case .facts: connection.answer(request.id, .facts(FactsDocument(model.facts)))
         case .usage: connection.answer(request.id, .usage(model.usageDocuments(at: HostClock.now())))

@@ -55,7 +55,7 @@ package final class SimulatedHolderHost: HolderHost {
             let reports = try documents.map { try $0.report() }
             return .domains(
                 zip(reports, documents).map {
-                    HeldDomain(domain: $0.domain, uuid: $0.uuid, canRun: $0.state == .running, hasPCIDevice: $1.hasPCIDevice == true)
+                    HeldDomain(domain: $0.domain, uuid: $0.uuid, canRun: $0.state == .running, hasPassthrough: $1.hasPassthrough == true)
                 })
         } catch {
             return .failed

@@ -5,7 +5,7 @@ extension SimulatedHostModel {
     /// The PCI and USB devices of a domain. It has them until it has gone.
     package func assignedDevices(of number: UInt32) -> [AssignedDevice] { domains[number]?.specification?.devices ?? [] }
 
-    package func hasPCIDevice(_ number: UInt32) -> Bool { assignedDevices(of: number).contains { $0.address.bus == .pci } }
+    package func hasPassthrough(_ number: UInt32) -> Bool { !assignedDevices(of: number).isEmpty }
 
     /// Ends a guest from outside, like `xc_domain_shutdown`. The domain keeps its pauses.
     package mutating func crash(_ number: UInt32, now: MonotonicInstant) {

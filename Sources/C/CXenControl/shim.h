@@ -82,7 +82,7 @@ static inline int ovm_xenctrl_unpause(const ovm_xenctrl *_Nonnull xen, uint32_t 
 static inline int ovm_xenctrl_crash(const ovm_xenctrl *_Nonnull xen, uint32_t domain) {
     return xen->shutdown(xen->handle, domain, SHUTDOWN_crash);
 }
-/* Moves a PCI device into Xen's quarantine. ENODEV if the domain does not have the device. */
+/* Moves a PCI device into Xen's quarantine. ENODEV if the domain does not have the device, and EINVAL if it can have none. */
 static inline int ovm_xenctrl_deassign(const ovm_xenctrl *_Nonnull xen, uint32_t domain, uint32_t sbdf) {
     return xen->deassign(xen->handle, domain, sbdf);
 }

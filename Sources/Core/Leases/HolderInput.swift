@@ -6,14 +6,14 @@ package struct HeldDomain: Hashable, Sendable {
     package let uuid: UniqueIdentifier
     /// False if the domain is paused or dying.
     package let canRun: Bool
-    /// Whether the pool has passed a PCI device to the domain. A pause does not stop such a device.
-    package let hasPCIDevice: Bool
+    /// Whether the pool has passed a PCI or USB device to the domain. A pause does not stop such a device.
+    package let hasPassthrough: Bool
 
-    package init(domain: UInt32, uuid: UniqueIdentifier, canRun: Bool, hasPCIDevice: Bool = false) {
+    package init(domain: UInt32, uuid: UniqueIdentifier, canRun: Bool, hasPassthrough: Bool = false) {
         self.domain = domain
         self.uuid = uuid
         self.canRun = canRun
-        self.hasPCIDevice = hasPCIDevice
+        self.hasPassthrough = hasPassthrough
     }
 }
 
@@ -38,7 +38,7 @@ package enum HostCall: Hashable, Sendable {
     case pause(domain: UInt32)
     /// Takes one pause back. Fails if the domain has none, or is gone.
     case unpause(domain: UInt32)
-    /// Ends the guest like a crash, and cuts its PCI devices off from its memory. It can be repeated. A domain that is gone is no failure.
+    /// Ends the guest like a crash, and cuts its devices off from its memory. It can be repeated. A domain that is gone is no failure.
     case crash(domain: UInt32)
     /// Bars Domain-0 from the storage, or lifts the bar. Both can be repeated.
     case setBar(Bool)
@@ -112,7 +112,7 @@ package enum HolderNotice: Hashable, Sendable {
     case leaseEnded
     case ordered(SessionNumber)
     case frozen(domains: Int)
-    /// The holder has ended a guest with a PCI device.
+    /// The holder has ended a guest with a PCI or USB device.
     case crashed(domain: UInt32)
     case thawed
     case thawedByHand

@@ -181,7 +181,7 @@ struct HostKeeper: Sendable {
                 return .pause(domain: domain.domain)
             }
         }
-        if let domain = protected.first(where: { $0.hasPCIDevice && !crashed.contains($0.domain) }) {
+        if let domain = protected.first(where: { $0.hasPassthrough && !crashed.contains($0.domain) }) {
             wasSafe = false
             return retryAt == nil ? .crash(domain: domain.domain) : nil
         }

@@ -99,7 +99,9 @@ fi
 if wants hvm; then
   step "HVM: reads and writes the NVMe disk" 'pool vm start hvm; copies hvm nvme'
   step "  and the USB stick" 'copies hvm stick; reports 0000:00:02.0 used-by-domain-0; reports 1-2 none'
-  step "  stopped" 'pool vm stop hvm --force; in_dom0 "xl pci-assignable-list" | grep $card'
+  # The lease holder leaves QEMU in this state.
+  step "  destroyed with a stopped QEMU" 'in_dom0 "kill -STOP \$(device_models)"; pool vm stop hvm --force
+    [ -z "$(in_dom0 device_models)" ]; in_dom0 "xl pci-assignable-list" | grep $card'
   step "another product in the port is refused" 'monitor "device_del stick"; monitor "device_add usb-mouse,port=2"
     until_true $PATIENCE "pool server devices xen1 | grep 0627:0001"
     refuses stick vm start hvm; [ "$(domains hvm 1)" = 0 ]'

@@ -102,7 +102,7 @@ struct GuestDisks {
             devices.insert(device)
             if leaves(of: device).contains(where: { line("\(folder($0))/loop/dio") == "0" }) { cached.insert(device) }
         }
-        for process in names(in: "\(root)/proc") where Int(process) != nil && isQEMU(process, of: domains) {
+        for process in deviceModels(of: domains) {
             for descriptor in names(in: "\(root)/proc/\(process)/fd") {
                 guard let path = SystemFile.linkTarget("\(root)/proc/\(process)/fd/\(descriptor)"), path.hasPrefix("/") else { continue }
                 if !path.hasPrefix("/dev/") {
@@ -132,6 +132,11 @@ struct GuestDisks {
             }
         }
         return found
+    }
+
+    /// The process numbers of the QEMUs of these domains.
+    func deviceModels(of domains: [UInt32]) -> [Int32] {
+        names(in: "\(root)/proc").compactMap { Int32($0) }.filter { isQEMU(String($0), of: domains) }
     }
 
     private func isQEMU(_ process: String, of domains: [UInt32]) -> Bool {

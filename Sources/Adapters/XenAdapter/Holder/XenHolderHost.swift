@@ -76,10 +76,14 @@ package final class XenHolderHost: HolderHost {
     private func crash(_ number: UInt32) -> Bool {
         guard ovm_xenctrl_crash(&xen, number) == 0 else { return errno == ESRCH }
         guard let domain = domains()?.first(where: { $0.domain == number }) else { return false }
-        return pciDevices(of: domain.uuid).allSatisfy { ovm_xenctrl_deassign(&xen, number, $0.sbdf) == 0 || errno == ENODEV }
+        let addresses = claims.addresses(of: domain.uuid)
+        if addresses.contains(where: { $0.bus == .usb }) {
+            // QEMU drives the USB devices. It is not killed, because its open files show the unfinished writes.
+            for process in GuestDisks(root: "").deviceModels(of: [number]) { kill(process, SIGSTOP) }
+        }
+        let functions = addresses.filter { $0.bus == .pci }
+        return functions.allSatisfy { ovm_xenctrl_deassign(&xen, number, $0.sbdf) == 0 || errno == ENODEV || errno == EINVAL }
     }
-
-    private func pciDevices(of domain: UniqueIdentifier) -> [DeviceAddress] { claims.addresses(of: domain).filter { $0.bus == .pci } }
 
     private func domains() -> [HeldDomain]? {
         var all: [HeldDomain] = []
@@ -89,7 +93,8 @@ package final class XenHolderHost: HolderHost {
             guard count >= 0 else { return nil }
             for found in part[..<count] {
                 let uuid = UniqueIdentifier(high: found.uuid_high, low: found.uuid_low)
-                all.append(HeldDomain(domain: found.number, uuid: uuid, canRun: found.can_run, hasPCIDevice: !pciDevices(of: uuid).isEmpty))
+                let isClaimant = !claims.addresses(of: uuid).isEmpty
+                all.append(HeldDomain(domain: found.number, uuid: uuid, canRun: found.can_run, hasPassthrough: isClaimant))
             }
             if count < part.count { return all }
         }

@@ -43,7 +43,14 @@ package final class DeviceClaims: Sendable {
     /// From now on, the claim counts only while Xen has the domain.
     package func endBuild(of domain: UniqueIdentifier) { building.withLock { _ = $0.remove(domain) } }
 
-    func remove(_ domain: UniqueIdentifier) { unlink("\(folder)/\(domain)") }
+    /// Deletes a claim, unless a newer domain has the same UUID.
+    func release(_ domain: UniqueIdentifier, exists: (UniqueIdentifier) -> Bool) {
+        building.withLock { building in
+            if !building.contains(domain), !exists(domain) { remove(domain) }
+        }
+    }
+
+    private func remove(_ domain: UniqueIdentifier) { unlink("\(folder)/\(domain)") }
 
     private func requireFree(_ devices: [AssignedDevice], taken: [DeviceAddress]) throws(FileFailure) {
         var taken = taken

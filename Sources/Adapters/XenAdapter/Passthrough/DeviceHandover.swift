@@ -21,9 +21,13 @@ struct DeviceHandover {
     }
 
     /// No device is touched unless all of them pass the checks.
-    func prepare(_ devices: [AssignedDevice]) throws(XenFailure) {
+    func prepare(_ devices: [AssignedDevice], userDiskPaths: [String]) throws(XenFailure) {
         for device in devices {
             try check(device)
+            if let path = userDiskPaths.first(where: { DeviceUse(sysfs).controllers(ofFile: $0).contains(device.address) }) {
+                throw XenFailure(
+                    what, reason: "\(device.subject) has the user disk path \(path). Choose another device from `ovm server devices`.")
+            }
             if device.address.bus == .pci { try requireUnassigned(device) }
         }
         for device in devices {

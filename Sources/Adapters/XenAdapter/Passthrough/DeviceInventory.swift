@@ -23,9 +23,11 @@ package struct DeviceInventory {
     /// Returns the devices, sorted by address. The call blocks while a device is being reset.
     package func read() -> [HostDevice] {
         let used = DeviceUse(sysfs).listed
-        // Hundreds of virtual functions must not push the USB devices out of the list.
-        let names = sysfs.names(in: "bus/usb/devices") + sysfs.names(in: "bus/pci/devices")
-        let devices = names.compactMap { DeviceAddress($0) }.compactMap { device(at: $0, isUsed: used.contains($0)) }
+        func all(in folder: String) -> [HostDevice] {
+            sysfs.names(in: folder).compactMap { DeviceAddress($0) }.compactMap { device(at: $0, isUsed: used.contains($0)) }
+        }
+        // Neither bus may push the other one out of the list.
+        let devices = Array(all(in: "bus/usb/devices").prefix(HostDevice.limit / 2)) + all(in: "bus/pci/devices")
         return devices.prefix(HostDevice.limit).sorted { $0.address < $1.address }
     }
 
@@ -42,7 +44,9 @@ package struct DeviceInventory {
             let isHub = sysfs.hexadecimal("\(node)/bDeviceClass") == 9
             guard !isHub, let product = readProduct("\(node)/idVendor", "\(node)/idProduct") else { return nil }
             let label = sysfs.text("\(node)/product") ?? "USB device"
-            return HostDevice(address: address, product: product, label: label, obstacle: isUsed ? .usedByDomain0 : nil)
+            var found = HostDevice(address: address, product: product, label: label, obstacle: isUsed ? .usedByDomain0 : nil)
+            found.controller = sysfs.chain(to: node).last { $0.bus == .pci }
+            return found
         case .pci:
             guard let code = sysfs.text("\(node)/class")?.dropFirst(2), !Self.platformClasses.contains(where: { code.hasPrefix($0) }),
                 let product = readProduct("\(node)/vendor", "\(node)/device")

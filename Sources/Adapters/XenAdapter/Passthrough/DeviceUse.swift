@@ -14,7 +14,7 @@ struct DeviceUse {
     /// Whether a program has the device open, or the kernel has claimed one of its disks. This is too slow for each report.
     func isOpen(_ address: DeviceAddress) -> Bool {
         let disks = sysfs.names(in: "class/block").filter { controllers(of: "class/block/\($0)").contains(address) }
-        return disks.contains { isClaimed(disk: $0) } || openNodes.contains { controllers(of: $0).contains(address) }
+        return disks.contains { isClaimed(disk: $0) } || openFiles.contains { controllers(ofFile: $0).contains(address) }
     }
 
     private var disks: [DeviceAddress] {
@@ -49,6 +49,10 @@ struct DeviceUse {
             guard !chain.isEmpty else { continue }
             let isUp = (sysfs.hexadecimal("\(node)/flags") ?? 1) & 1 == 1
             if isUp || sysfs.names(in: node).contains(where: { $0.hasPrefix("upper_") }) { found += chain }
+        }
+        // The disks of NVMe over Fibre Channel are not below their adapter, and the LUNs of SCSI can be away for a while.
+        for name in sysfs.names(in: "class/fc_host") where sysfs.text("class/fc_host/\(name)/port_state") == "Online" {
+            found += sysfs.chain(to: "class/fc_host/\(name)")
         }
         for name in sysfs.names(in: "class/infiniband") {
             let node = "class/infiniband/\(name)"
@@ -87,24 +91,25 @@ struct DeviceUse {
         return false
     }
 
-    private var openNodes: [String] {
+    private var openFiles: Set<String> {
         var paths: Set<String> = []
         for process in SystemFile.names(in: "\(sysfs.root)/proc", limit: 1 << 20) where Int(process) != nil {
             let folder = "\(sysfs.root)/proc/\(process)/fd"
             paths.formUnion(SystemFile.names(in: folder, limit: 1 << 20).compactMap { SystemFile.linkTarget("\(folder)/\($0)") })
         }
-        var nodes: [String] = []
         // logind opens each keyboard for its power key.
-        for path in paths where path.hasPrefix("/dev/") && !path.hasPrefix("/dev/input/") {
-            var status = stat()
-            guard stat(path, &status) == 0 else { continue }
-            let number = UInt64(status.st_rdev)
-            let major: UInt64 = (number >> 8) & 0xfff
-            let highMinor: UInt64 = (number >> 12) & 0xfff00
-            let kind = status.st_mode & S_IFMT == S_IFBLK ? "block" : "char"
-            nodes.append("dev/\(kind)/\(major):\(highMinor | (number & 0xff))")
-        }
-        return nodes
+        return paths.filter { !$0.hasPrefix("/dev/input/") }
+    }
+
+    /// The devices that lead to a file in /dev. Other files are not touched, because their storage may hang.
+    func controllers(ofFile path: String) -> [DeviceAddress] {
+        var status = stat()
+        guard path.hasPrefix("/dev/"), stat(path, &status) == 0 else { return [] }
+        let number = UInt64(status.st_rdev)
+        let major: UInt64 = (number >> 8) & 0xfff
+        let highMinor: UInt64 = (number >> 12) & 0xfff00
+        let kind = status.st_mode & S_IFMT == S_IFBLK ? "block" : "char"
+        return controllers(of: "dev/\(kind)/\(major):\(highMinor | (number & 0xff))")
     }
 
     private func lines(of file: String) -> [[String]] {

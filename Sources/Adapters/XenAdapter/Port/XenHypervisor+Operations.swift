@@ -24,11 +24,13 @@ extension XenHypervisor {
         case .changeDevice(let domain, let change, let allowedDiskPaths):
             try changeDevice(domain, change, ReleasedStorage(allowedDiskPaths), operation.words, context)
         case .destroy(let domain):
+            let hasDevices = uuid.map { !deviceClaims.addresses(of: $0).isEmpty } ?? false
+            if hasDevices { killStoppedDeviceModel(of: domain) }
             try context.require(libxl.libxl_domain_destroy(context.handle, domain, nil), operation.words)
             if let uuid {
                 DisplaySocket(of: uuid).remove()
                 GuestAgentSocket(of: uuid).remove()
-                deviceClaims.remove(uuid)
+                if hasDevices { deviceClaims.release(uuid) { mayExist($0, context) } }
                 try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid))
             }
         case .suspend(let domain, let savedState): try suspend(domain, to: savedState, operation.words, context)
@@ -42,6 +44,14 @@ extension XenHypervisor {
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
         return .done
+    }
+
+    /// A QEMU that the lease holder has stopped would not get libxl's signal, and must not finish its USB transfers.
+    private func killStoppedDeviceModel(of domain: UInt32) {
+        for process in GuestDisks(root: "").deviceModels(of: [domain]) {
+            let lines = (SystemFile.text("/proc/\(process)/status") ?? "").split(separator: "\n")
+            if lines.contains(where: { $0.hasPrefix("State:\tT") }) { kill(process, SIGKILL) }
+        }
     }
 
     /// Rejects a domain without the mark of a pool. The agent never changes a domain that the pool did not create.
@@ -139,7 +149,7 @@ extension XenHypervisor {
             try deviceClaims.begin(specification.uuid, devices: specification.devices) { mayExist($0, context) }
         } catch { throw XenFailure(what, reason: error.reason) }
         defer { deviceClaims.endBuild(of: specification.uuid) }
-        try DeviceHandover(context, what).prepare(specification.devices)
+        try DeviceHandover(context, what).prepare(specification.devices, userDiskPaths: specification.allowedDiskPaths)
         // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
         if try !list(context).contains(where: { $0.name == specification.name.text && $0.state != .dying }) {
             ConsoleLogFolder().claim(specification.name, for: specification.ownership)

@@ -124,9 +124,8 @@ package struct ProtectionReview {
     func obstacleOfDevices(to machine: VirtualMachine) -> Message? {
         let names = machine.requirements.devices
         guard !names.isEmpty else { return nil }
-        // The end of a lease crashes a guest with a card. After a fault of all servers, only `on_crash` would start it again.
-        let hasCard = names.flatMap { state.devices[$0]?.locations ?? [] }.contains { $0.address.bus == .pci }
-        if hasCard, machine.requirements.endActions.onCrash?.isRestart == false { return Message.deviceNeedsRestart(vm: machine.name) }
+        // The end of a lease crashes a guest with a device. After a fault of all servers, only `on_crash` would start it again.
+        if machine.requirements.endActions.onCrash?.isRestart == false { return Message.deviceNeedsRestart(vm: machine.name) }
         let equipped = state.activeServers.count { server in
             if server.id == machine.placement?.server { return true }
             guard machine.preferredServers.isEmpty || machine.preferredServers.contains(server.id) else { return false }

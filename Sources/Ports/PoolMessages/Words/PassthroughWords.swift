@@ -60,7 +60,7 @@ enum PassthroughWords {
         "none" is reserved.
         """,
         .deviceNeedsRestart: """
-        The end of a lease crashes a guest with a PCI device, and this machine is set to stay off after a crash. => Let it restart[: \
+        The end of a lease crashes a guest with a device, and this machine is set to stay off after a crash. => Let it restart[: \
         `ovm vm set {vm} --on-crash auto`].
         """,
         .devicePreventsProtection: """

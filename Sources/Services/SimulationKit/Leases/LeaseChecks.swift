@@ -69,7 +69,7 @@ struct LeaseChecks {
         // The host reports the end of a dying domain only when its memory is free.
         if domain.state == .dying { pool.checks.ended(guest.machine, server.id, number) }
         let order = pool.checks.reference.machines[guest.machine]?.placement?.order
-        if domain.state == .running, order == nil, !server.host.hasPCIDevice(number) { frozen[guest.machine] = server.id }
+        if domain.state == .running, order == nil, !server.host.hasPassthrough(number) { frozen[guest.machine] = server.id }
     }
 
     mutating func thawedOrGone(_ machine: VirtualMachineID, on server: ServerID) { if frozen[machine] == server { frozen[machine] = nil } }

@@ -200,7 +200,8 @@ final class SimulatedHolder {
     }
 
     private func held(_ report: DomainReport) -> HeldDomain {
-        HeldDomain(domain: report.domain, uuid: report.uuid, canRun: canRun(report), hasPCIDevice: server.host.hasPCIDevice(report.domain))
+        HeldDomain(
+            domain: report.domain, uuid: report.uuid, canRun: canRun(report), hasPassthrough: server.host.hasPassthrough(report.domain))
     }
 
     /// Xen lists a guest that has ended or is suspended as not paused, unless it has a pause.
