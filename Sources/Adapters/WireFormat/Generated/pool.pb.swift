@@ -199,6 +199,11 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._connections = newValue}
   }
 
+  var devices: [WireHostDevice] {
+    get {_storage._devices}
+    set {_uniqueStorage()._devices = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -257,6 +262,55 @@ nonisolated struct WireProcessor: Sendable {
 
   /// The domain types that support live migration.
   var liveDomainTypes: [String] = []
+
+  var pvOffer: WireFeatureOffer {
+    get {_pvOffer ?? WireFeatureOffer()}
+    set {_pvOffer = newValue}
+  }
+  /// Returns true if `pvOffer` has been explicitly set.
+  var hasPvOffer: Bool {self._pvOffer != nil}
+  /// Clears the value of `pvOffer`. Subsequent reads from it will return its default value.
+  mutating func clearPvOffer() {self._pvOffer = nil}
+
+  var hvmOffer: WireFeatureOffer {
+    get {_hvmOffer ?? WireFeatureOffer()}
+    set {_hvmOffer = newValue}
+  }
+  /// Returns true if `hvmOffer` has been explicitly set.
+  var hasHvmOffer: Bool {self._hvmOffer != nil}
+  /// Clears the value of `hvmOffer`. Subsequent reads from it will return its default value.
+  mutating func clearHvmOffer() {self._hvmOffer = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _pvOffer: WireFeatureOffer? = nil
+  fileprivate var _hvmOffer: WireFeatureOffer? = nil
+}
+
+nonisolated struct WireFeatureOffer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var standard: [UInt32] = []
+
+  var maximum: [UInt32] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireGuestProcessor: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var vendor: String = String()
+
+  var features: [UInt32] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -346,6 +400,11 @@ nonisolated struct WireRequirements: Sendable {
 
   /// The access mode of each disk, as in vm.cfg. Empty if all are "w".
   var diskAccess: [String] = []
+
+  var devices: [String] = []
+
+  /// False for the CPU baseline of the pool.
+  var usesHostProcessor: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1645,6 +1704,8 @@ nonisolated struct WireChangeMachine: Sendable {
   /// Clears the value of `startDelaySeconds`. Subsequent reads from it will return its default value.
   mutating func clearStartDelaySeconds() {self._startDelaySeconds = nil}
 
+  var renewsGenerationID: Bool = false
+
   var configuration: WireChangeConfiguration {
     get {_configuration ?? WireChangeConfiguration()}
     set {_configuration = newValue}
@@ -2031,11 +2092,21 @@ nonisolated struct WireSavedState: Sendable {
   /// Clears the value of `root`. Subsequent reads from it will return its default value.
   mutating func clearRoot() {self._root = nil}
 
+  var processor: WireGuestProcessor {
+    get {_processor ?? WireGuestProcessor()}
+    set {_processor = newValue}
+  }
+  /// Returns true if `processor` has been explicitly set.
+  var hasProcessor: Bool {self._processor != nil}
+  /// Clears the value of `processor`. Subsequent reads from it will return its default value.
+  mutating func clearProcessor() {self._processor = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _root: String? = nil
+  fileprivate var _processor: WireGuestProcessor? = nil
 }
 
 nonisolated struct WireSavedStateRemoved: Sendable {
@@ -5520,6 +5591,14 @@ nonisolated struct WireCommand: @unchecked Sendable {
     set {_uniqueStorage()._kind = .network(newValue)}
   }
 
+  var device: WirePoolDeviceRequest {
+    get {
+      if case .device(let v)? = _storage._kind {return v}
+      return WirePoolDeviceRequest()
+    }
+    set {_uniqueStorage()._kind = .device(newValue)}
+  }
+
   var addRepository: WireAddRepository {
     get {
       if case .addRepository(let v)? = _storage._kind {return v}
@@ -5631,6 +5710,7 @@ nonisolated struct WireCommand: @unchecked Sendable {
     case backup(WireBackupCommand)
     case alerts(WireAlertCommand)
     case network(WireNetworkCommand)
+    case device(WirePoolDeviceRequest)
     case addRepository(WireAddRepository)
     case repository(WireRepositoryRequest)
     case createVolume(WireCreateVolume)
@@ -8992,132 +9072,162 @@ nonisolated struct WireMachineSize: Sendable {
   init() {}
 }
 
-nonisolated struct WireMachinePlacement: Sendable {
+nonisolated struct WireMachinePlacement: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var server: UInt64 = 0
+  var server: UInt64 {
+    get {_storage._server}
+    set {_uniqueStorage()._server = newValue}
+  }
 
-  var epoch: UInt64 = 0
+  var epoch: UInt64 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
 
-  var session: UInt64 = 0
+  var session: UInt64 {
+    get {_storage._session}
+    set {_uniqueStorage()._session = newValue}
+  }
 
-  var isConfirmed: Bool = false
+  var isConfirmed: Bool {
+    get {_storage._isConfirmed}
+    set {_uniqueStorage()._isConfirmed = newValue}
+  }
 
   /// With the values up to `migration`, the domain has not started yet.
-  var domain: WireMachinePlacement.OneOf_Domain? = nil
+  var domain: OneOf_Domain? {
+    get {return _storage._domain}
+    set {_uniqueStorage()._domain = newValue}
+  }
 
   var boot: Bool {
     get {
-      if case .boot(let v)? = domain {return v}
+      if case .boot(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .boot(newValue)}
+    set {_uniqueStorage()._domain = .boot(newValue)}
   }
 
   var restart: Bool {
     get {
-      if case .restart(let v)? = domain {return v}
+      if case .restart(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .restart(newValue)}
+    set {_uniqueStorage()._domain = .restart(newValue)}
   }
 
   var savedState: WireSavedState {
     get {
-      if case .savedState(let v)? = domain {return v}
+      if case .savedState(let v)? = _storage._domain {return v}
       return WireSavedState()
     }
-    set {domain = .savedState(newValue)}
+    set {_uniqueStorage()._domain = .savedState(newValue)}
   }
 
   var migration: Bool {
     get {
-      if case .migration(let v)? = domain {return v}
+      if case .migration(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .migration(newValue)}
+    set {_uniqueStorage()._domain = .migration(newValue)}
   }
 
   var running: Bool {
     get {
-      if case .running(let v)? = domain {return v}
+      if case .running(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .running(newValue)}
+    set {_uniqueStorage()._domain = .running(newValue)}
   }
 
   var paused: Bool {
     get {
-      if case .paused(let v)? = domain {return v}
+      if case .paused(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .paused(newValue)}
+    set {_uniqueStorage()._domain = .paused(newValue)}
   }
 
   var halted: Bool {
     get {
-      if case .halted(let v)? = domain {return v}
+      if case .halted(let v)? = _storage._domain {return v}
       return false
     }
-    set {domain = .halted(newValue)}
+    set {_uniqueStorage()._domain = .halted(newValue)}
   }
 
   var ended: WireEnded {
     get {
-      if case .ended(let v)? = domain {return v}
+      if case .ended(let v)? = _storage._domain {return v}
       return WireEnded()
     }
-    set {domain = .ended(newValue)}
+    set {_uniqueStorage()._domain = .ended(newValue)}
   }
 
   var order: WirePendingOperation {
-    get {_order ?? WirePendingOperation()}
-    set {_order = newValue}
+    get {_storage._order ?? WirePendingOperation()}
+    set {_uniqueStorage()._order = newValue}
   }
   /// Returns true if `order` has been explicitly set.
-  var hasOrder: Bool {self._order != nil}
+  var hasOrder: Bool {_storage._order != nil}
   /// Clears the value of `order`. Subsequent reads from it will return its default value.
-  mutating func clearOrder() {self._order = nil}
+  mutating func clearOrder() {_uniqueStorage()._order = nil}
 
   var formerSize: WireMachineSize {
-    get {_formerSize ?? WireMachineSize()}
-    set {_formerSize = newValue}
+    get {_storage._formerSize ?? WireMachineSize()}
+    set {_uniqueStorage()._formerSize = newValue}
   }
   /// Returns true if `formerSize` has been explicitly set.
-  var hasFormerSize: Bool {self._formerSize != nil}
+  var hasFormerSize: Bool {_storage._formerSize != nil}
   /// Clears the value of `formerSize`. Subsequent reads from it will return its default value.
-  mutating func clearFormerSize() {self._formerSize = nil}
+  mutating func clearFormerSize() {_uniqueStorage()._formerSize = nil}
 
   var rebootedDomain: UInt32 {
-    get {_rebootedDomain ?? 0}
-    set {_rebootedDomain = newValue}
+    get {_storage._rebootedDomain ?? 0}
+    set {_uniqueStorage()._rebootedDomain = newValue}
   }
   /// Returns true if `rebootedDomain` has been explicitly set.
-  var hasRebootedDomain: Bool {self._rebootedDomain != nil}
+  var hasRebootedDomain: Bool {_storage._rebootedDomain != nil}
   /// Clears the value of `rebootedDomain`. Subsequent reads from it will return its default value.
-  mutating func clearRebootedDomain() {self._rebootedDomain = nil}
+  mutating func clearRebootedDomain() {_uniqueStorage()._rebootedDomain = nil}
 
-  var protection: WireMachinePlacement.OneOf_Protection? = nil
+  var protection: OneOf_Protection? {
+    get {return _storage._protection}
+    set {_uniqueStorage()._protection = newValue}
+  }
 
   var protectionWantedSince: UInt64 {
     get {
-      if case .protectionWantedSince(let v)? = protection {return v}
+      if case .protectionWantedSince(let v)? = _storage._protection {return v}
       return 0
     }
-    set {protection = .protectionWantedSince(newValue)}
+    set {_uniqueStorage()._protection = .protectionWantedSince(newValue)}
   }
 
   var isProtected: Bool {
     get {
-      if case .isProtected(let v)? = protection {return v}
+      if case .isProtected(let v)? = _storage._protection {return v}
       return false
     }
-    set {protection = .isProtected(newValue)}
+    set {_uniqueStorage()._protection = .isProtected(newValue)}
   }
 
-  var isFrozen: Bool = false
+  var isFrozen: Bool {
+    get {_storage._isFrozen}
+    set {_uniqueStorage()._isFrozen = newValue}
+  }
+
+  var processor: WireGuestProcessor {
+    get {_storage._processor ?? WireGuestProcessor()}
+    set {_uniqueStorage()._processor = newValue}
+  }
+  /// Returns true if `processor` has been explicitly set.
+  var hasProcessor: Bool {_storage._processor != nil}
+  /// Clears the value of `processor`. Subsequent reads from it will return its default value.
+  mutating func clearProcessor() {_uniqueStorage()._processor = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9142,9 +9252,7 @@ nonisolated struct WireMachinePlacement: Sendable {
 
   init() {}
 
-  fileprivate var _order: WirePendingOperation? = nil
-  fileprivate var _formerSize: WireMachineSize? = nil
-  fileprivate var _rebootedDomain: UInt32? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireDeletedSavedState: Sendable {
@@ -9452,6 +9560,16 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   var hasBootedAtMilliseconds: Bool {_storage._bootedAtMilliseconds != nil}
   /// Clears the value of `bootedAtMilliseconds`. Subsequent reads from it will return its default value.
   mutating func clearBootedAtMilliseconds() {_uniqueStorage()._bootedAtMilliseconds = nil}
+
+  /// Absent if it equals the machine's UUID.
+  var generationID: WireUuid {
+    get {_storage._generationID ?? WireUuid()}
+    set {_uniqueStorage()._generationID = newValue}
+  }
+  /// Returns true if `generationID` has been explicitly set.
+  var hasGenerationID: Bool {_storage._generationID != nil}
+  /// Clears the value of `generationID`. Subsequent reads from it will return its default value.
+  mutating func clearGenerationID() {_uniqueStorage()._generationID = nil}
 
   var lastCrash: WireGuestCrash {
     get {_storage._lastCrash ?? WireGuestCrash()}
@@ -10418,6 +10536,11 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     set {_uniqueStorage()._fileBytes = newValue}
   }
 
+  var wasMadeEmpty: Bool {
+    get {_storage._wasMadeEmpty}
+    set {_uniqueStorage()._wasMadeEmpty = newValue}
+  }
+
   var formerUse: WireFormerUse {
     get {_storage._formerUse ?? WireFormerUse()}
     set {_uniqueStorage()._formerUse = newValue}
@@ -10469,11 +10592,21 @@ nonisolated struct WireFormerUse: Sendable {
   /// Clears the value of `owners`. Subsequent reads from it will return its default value.
   mutating func clearOwners() {self._owners = nil}
 
+  var generationID: WireUuid {
+    get {_generationID ?? WireUuid()}
+    set {_generationID = newValue}
+  }
+  /// Returns true if `generationID` has been explicitly set.
+  var hasGenerationID: Bool {self._generationID != nil}
+  /// Clears the value of `generationID`. Subsequent reads from it will return its default value.
+  mutating func clearGenerationID() {self._generationID = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _owners: WireOwners? = nil
+  fileprivate var _generationID: WireUuid? = nil
 }
 
 nonisolated struct WireNewSnapshot: Sendable {
@@ -11589,6 +11722,11 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   /// Clears the value of `networks`. Subsequent reads from it will return its default value.
   mutating func clearNetworks() {_uniqueStorage()._networks = nil}
 
+  var devices: [WirePoolDevice] {
+    get {_storage._devices}
+    set {_uniqueStorage()._devices = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -12180,6 +12318,154 @@ nonisolated struct WireNetworkState: Sendable {
   init() {}
 }
 
+/// PCI and USB devices. An empty obstacle stands for none.
+nonisolated struct WireHostDevice: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var address: String = String()
+
+  var product: String = String()
+
+  var label: String = String()
+
+  var obstacle: String = String()
+
+  var controller: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireDeviceLocation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var address: String = String()
+
+  var product: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePoolDevice: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var name: String = String()
+
+  var locations: [WireDeviceLocation] = []
+
+  var groups: [UInt64] = []
+
+  var allowsRoot: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// An empty address takes the server out.
+nonisolated struct WireDeviceLocationChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: String = String()
+
+  var address: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePoolDeviceChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var locations: [WireDeviceLocationChange] = []
+
+  var groups: WireListChange {
+    get {_groups ?? WireListChange()}
+    set {_groups = newValue}
+  }
+  /// Returns true if `groups` has been explicitly set.
+  var hasGroups: Bool {self._groups != nil}
+  /// Clears the value of `groups`. Subsequent reads from it will return its default value.
+  mutating func clearGroups() {self._groups = nil}
+
+  var allowsRoot: Bool {
+    get {_allowsRoot ?? false}
+    set {_allowsRoot = newValue}
+  }
+  /// Returns true if `allowsRoot` has been explicitly set.
+  var hasAllowsRoot: Bool {self._allowsRoot != nil}
+  /// Clears the value of `allowsRoot`. Subsequent reads from it will return its default value.
+  mutating func clearAllowsRoot() {self._allowsRoot = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _groups: WireListChange? = nil
+  fileprivate var _allowsRoot: Bool? = nil
+}
+
+nonisolated struct WirePoolDeviceRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var name: String = String()
+
+  var kind: WirePoolDeviceRequest.OneOf_Kind? = nil
+
+  var create: WirePoolDeviceChange {
+    get {
+      if case .create(let v)? = kind {return v}
+      return WirePoolDeviceChange()
+    }
+    set {kind = .create(newValue)}
+  }
+
+  var change: WirePoolDeviceChange {
+    get {
+      if case .change(let v)? = kind {return v}
+      return WirePoolDeviceChange()
+    }
+    set {kind = .change(newValue)}
+  }
+
+  var delete: Bool {
+    get {
+      if case .delete(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .delete(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case create(WirePoolDeviceChange)
+    case change(WirePoolDeviceChange)
+    case delete(Bool)
+
+  }
+
+  init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "ovm.v1"
@@ -12345,7 +12631,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0\u{2}\u{13}devices\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -12365,6 +12651,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _networkFaults: [WireNetworkFault] = []
     var _initiator: String = String()
     var _connections: [WireConnectionReport] = []
+    var _devices: [WireHostDevice] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -12392,6 +12679,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _networkFaults = source._networkFaults
       _initiator = source._initiator
       _connections = source._connections
+      _devices = source._devices
     }
   }
 
@@ -12427,6 +12715,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 280: try { try decoder.decodeRepeatedMessageField(value: &_storage._networkFaults) }()
         case 620: try { try decoder.decodeSingularStringField(value: &_storage._initiator) }()
         case 621: try { try decoder.decodeRepeatedMessageField(value: &_storage._connections) }()
+        case 640: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
         default: break
         }
       }
@@ -12490,6 +12779,9 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._connections.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._connections, fieldNumber: 621)
       }
+      if !_storage._devices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._devices, fieldNumber: 640)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12516,6 +12808,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._networkFaults != rhs_storage._networkFaults {return false}
         if _storage._initiator != rhs_storage._initiator {return false}
         if _storage._connections != rhs_storage._connections {return false}
+        if _storage._devices != rhs_storage._devices {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -12581,7 +12874,7 @@ nonisolated extension WireRepositorySighting: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Processor"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}vendor\0\u{3}model_name\0\u{1}sockets\0\u{3}cores_per_socket\0\u{3}threads_per_core\0\u{1}nodes\0\u{1}features\0\u{3}live_domain_types\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}vendor\0\u{3}model_name\0\u{1}sockets\0\u{3}cores_per_socket\0\u{3}threads_per_core\0\u{1}nodes\0\u{1}features\0\u{3}live_domain_types\0\u{3}pv_offer\0\u{3}hvm_offer\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12597,12 +12890,18 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.nodes) }()
       case 7: try { try decoder.decodeRepeatedFixed32Field(value: &self.features) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.liveDomainTypes) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._pvOffer) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._hvmOffer) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.vendor.isEmpty {
       try visitor.visitSingularStringField(value: self.vendor, fieldNumber: 1)
     }
@@ -12627,6 +12926,12 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.liveDomainTypes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.liveDomainTypes, fieldNumber: 8)
     }
+    try { if let v = self._pvOffer {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try { if let v = self._hvmOffer {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -12639,6 +12944,78 @@ nonisolated extension WireProcessor: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.nodes != rhs.nodes {return false}
     if lhs.features != rhs.features {return false}
     if lhs.liveDomainTypes != rhs.liveDomainTypes {return false}
+    if lhs._pvOffer != rhs._pvOffer {return false}
+    if lhs._hvmOffer != rhs._hvmOffer {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireFeatureOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FeatureOffer"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedFixed32Field(value: &self.standard) }()
+      case 2: try { try decoder.decodeRepeatedFixed32Field(value: &self.maximum) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.standard.isEmpty {
+      try visitor.visitPackedFixed32Field(value: self.standard, fieldNumber: 1)
+    }
+    if !self.maximum.isEmpty {
+      try visitor.visitPackedFixed32Field(value: self.maximum, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireFeatureOffer, rhs: WireFeatureOffer) -> Bool {
+    if lhs.standard != rhs.standard {return false}
+    if lhs.maximum != rhs.maximum {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGuestProcessor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".GuestProcessor"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}vendor\0\u{1}features\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.vendor) }()
+      case 2: try { try decoder.decodeRepeatedFixed32Field(value: &self.features) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.vendor.isEmpty {
+      try visitor.visitSingularStringField(value: self.vendor, fieldNumber: 1)
+    }
+    if !self.features.isEmpty {
+      try visitor.visitPackedFixed32Field(value: self.features, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGuestProcessor, rhs: WireGuestProcessor) -> Bool {
+    if lhs.vendor != rhs.vendor {return false}
+    if lhs.features != rhs.features {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12735,7 +13112,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Requirements"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}domain_type\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{3}disk_paths\0\u{3}new_image_mebibytes\0\u{3}maximum_mebibytes\0\u{3}maximum_virtual_cpus\0\u{3}on_poweroff\0\u{3}on_reboot\0\u{3}on_crash\0\u{3}disk_access\0\u{3}on_watchdog\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}domain_type\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{3}disk_paths\0\u{3}new_image_mebibytes\0\u{3}maximum_mebibytes\0\u{3}maximum_virtual_cpus\0\u{3}on_poweroff\0\u{3}on_reboot\0\u{3}on_crash\0\u{3}disk_access\0\u{3}on_watchdog\0\u{3}uses_host_processor\0\u{2}\u{1a}devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12756,6 +13133,8 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 11: try { try decoder.decodeSingularStringField(value: &self.onCrash) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.diskAccess) }()
       case 13: try { try decoder.decodeSingularStringField(value: &self.onWatchdog) }()
+      case 14: try { try decoder.decodeSingularBoolField(value: &self.usesHostProcessor) }()
+      case 40: try { try decoder.decodeRepeatedStringField(value: &self.devices) }()
       default: break
       }
     }
@@ -12801,6 +13180,12 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.onWatchdog.isEmpty {
       try visitor.visitSingularStringField(value: self.onWatchdog, fieldNumber: 13)
     }
+    if self.usesHostProcessor != false {
+      try visitor.visitSingularBoolField(value: self.usesHostProcessor, fieldNumber: 14)
+    }
+    if !self.devices.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.devices, fieldNumber: 40)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -12818,6 +13203,8 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.onCrash != rhs.onCrash {return false}
     if lhs.onWatchdog != rhs.onWatchdog {return false}
     if lhs.diskAccess != rhs.diskAccess {return false}
+    if lhs.devices != rhs.devices {return false}
+    if lhs.usesHostProcessor != rhs.usesHostProcessor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -14824,7 +15211,7 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0\u{4}'saved_with_devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{3}renews_generation_id\0\u{2}\u{9}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0\u{4}'saved_with_devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -14842,6 +15229,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       case 48: try { try decoder.decodeSingularBoolField(value: &self._autostart) }()
       case 49: try { try decoder.decodeSingularInt64Field(value: &self._startOrder) }()
       case 50: try { try decoder.decodeSingularInt64Field(value: &self._startDelaySeconds) }()
+      case 51: try { try decoder.decodeSingularBoolField(value: &self.renewsGenerationID) }()
       case 60: try { try decoder.decodeSingularMessageField(value: &self._configuration) }()
       case 100: try { try decoder.decodeSingularStringField(value: &self._protection) }()
       case 300: try {
@@ -14918,6 +15306,9 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._startDelaySeconds {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 50)
     } }()
+    if self.renewsGenerationID != false {
+      try visitor.visitSingularBoolField(value: self.renewsGenerationID, fieldNumber: 51)
+    }
     try { if let v = self._configuration {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
     } }()
@@ -14953,6 +15344,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._autostart != rhs._autostart {return false}
     if lhs._startOrder != rhs._startOrder {return false}
     if lhs._startDelaySeconds != rhs._startDelaySeconds {return false}
+    if lhs.renewsGenerationID != rhs.renewsGenerationID {return false}
     if lhs._configuration != rhs._configuration {return false}
     if lhs._protection != rhs._protection {return false}
     if lhs.nextStart != rhs.nextStart {return false}
@@ -15478,7 +15870,7 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireSavedState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SavedState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}root\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}root\0\u{1}processor\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15489,6 +15881,7 @@ nonisolated extension WireSavedState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._root) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._processor) }()
       default: break
       }
     }
@@ -15508,6 +15901,9 @@ nonisolated extension WireSavedState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._root {
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._processor {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -15515,6 +15911,7 @@ nonisolated extension WireSavedState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.server != rhs.server {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs._root != rhs._root {return false}
+    if lhs._processor != rhs._processor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -21295,7 +21692,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0\u{2}-network\0\u{4}<address_reported\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0\u{2}K\u{1}backup\0\u{2}\u{f}restore\0\u{2}-network\0\u{4}<address_reported\0\u{2}l\u{4}device\0")
 
   fileprivate class _StorageClass {
     var _kind: WireCommand.OneOf_Kind?
@@ -21893,6 +22290,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
             _storage._kind = .addressReported(v)
           }
         }()
+        case 640: try {
+          var v: WirePoolDeviceRequest?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .device(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .device(v)
+          }
+        }()
         default: break
         }
       }
@@ -22085,6 +22495,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
       case .addressReported?: try {
         guard case .addressReported(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+      }()
+      case .device?: try {
+        guard case .device(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 640)
       }()
       case nil: break
       }
@@ -28088,206 +28502,267 @@ nonisolated extension WireMachineSize: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePlacement"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{3}rebooted_domain\0\u{4}U\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{3}rebooted_domain\0\u{4}U\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0\u{1}processor\0")
+
+  fileprivate class _StorageClass {
+    var _server: UInt64 = 0
+    var _epoch: UInt64 = 0
+    var _session: UInt64 = 0
+    var _isConfirmed: Bool = false
+    var _domain: WireMachinePlacement.OneOf_Domain?
+    var _order: WirePendingOperation? = nil
+    var _formerSize: WireMachineSize? = nil
+    var _rebootedDomain: UInt32? = nil
+    var _protection: WireMachinePlacement.OneOf_Protection?
+    var _isFrozen: Bool = false
+    var _processor: WireGuestProcessor? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _server = source._server
+      _epoch = source._epoch
+      _session = source._session
+      _isConfirmed = source._isConfirmed
+      _domain = source._domain
+      _order = source._order
+      _formerSize = source._formerSize
+      _rebootedDomain = source._rebootedDomain
+      _protection = source._protection
+      _isFrozen = source._isFrozen
+      _processor = source._processor
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.isConfirmed) }()
-      case 5: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .boot(v)
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._server) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._session) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isConfirmed) }()
+        case 5: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .boot(v)
+          }
+        }()
+        case 6: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .restart(v)
+          }
+        }()
+        case 7: try {
+          var v: WireSavedState?
+          var hadOneofValue = false
+          if let current = _storage._domain {
+            hadOneofValue = true
+            if case .savedState(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._domain = .savedState(v)
+          }
+        }()
+        case 8: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .migration(v)
+          }
+        }()
+        case 9: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .running(v)
+          }
+        }()
+        case 10: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .paused(v)
+          }
+        }()
+        case 11: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._domain != nil {try decoder.handleConflictingOneOf()}
+            _storage._domain = .halted(v)
+          }
+        }()
+        case 12: try {
+          var v: WireEnded?
+          var hadOneofValue = false
+          if let current = _storage._domain {
+            hadOneofValue = true
+            if case .ended(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._domain = .ended(v)
+          }
+        }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._order) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._formerSize) }()
+        case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._rebootedDomain) }()
+        case 100: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
+            _storage._protection = .protectionWantedSince(v)
+          }
+        }()
+        case 101: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
+            _storage._protection = .isProtected(v)
+          }
+        }()
+        case 102: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
+        case 103: try { try decoder.decodeSingularMessageField(value: &_storage._processor) }()
+        default: break
         }
-      }()
-      case 6: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .restart(v)
-        }
-      }()
-      case 7: try {
-        var v: WireSavedState?
-        var hadOneofValue = false
-        if let current = self.domain {
-          hadOneofValue = true
-          if case .savedState(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.domain = .savedState(v)
-        }
-      }()
-      case 8: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .migration(v)
-        }
-      }()
-      case 9: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .running(v)
-        }
-      }()
-      case 10: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .paused(v)
-        }
-      }()
-      case 11: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.domain != nil {try decoder.handleConflictingOneOf()}
-          self.domain = .halted(v)
-        }
-      }()
-      case 12: try {
-        var v: WireEnded?
-        var hadOneofValue = false
-        if let current = self.domain {
-          hadOneofValue = true
-          if case .ended(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.domain = .ended(v)
-        }
-      }()
-      case 13: try { try decoder.decodeSingularMessageField(value: &self._order) }()
-      case 14: try { try decoder.decodeSingularMessageField(value: &self._formerSize) }()
-      case 15: try { try decoder.decodeSingularUInt32Field(value: &self._rebootedDomain) }()
-      case 100: try {
-        var v: UInt64?
-        try decoder.decodeSingularUInt64Field(value: &v)
-        if let v = v {
-          if self.protection != nil {try decoder.handleConflictingOneOf()}
-          self.protection = .protectionWantedSince(v)
-        }
-      }()
-      case 101: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.protection != nil {try decoder.handleConflictingOneOf()}
-          self.protection = .isProtected(v)
-        }
-      }()
-      case 102: try { try decoder.decodeSingularBoolField(value: &self.isFrozen) }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.server != 0 {
-      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
-    }
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
-    }
-    if self.session != 0 {
-      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 3)
-    }
-    if self.isConfirmed != false {
-      try visitor.visitSingularBoolField(value: self.isConfirmed, fieldNumber: 4)
-    }
-    switch self.domain {
-    case .boot?: try {
-      guard case .boot(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-    }()
-    case .restart?: try {
-      guard case .restart(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
-    }()
-    case .savedState?: try {
-      guard case .savedState(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .migration?: try {
-      guard case .migration(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
-    }()
-    case .running?: try {
-      guard case .running(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
-    }()
-    case .paused?: try {
-      guard case .paused(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
-    }()
-    case .halted?: try {
-      guard case .halted(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
-    }()
-    case .ended?: try {
-      guard case .ended(let v)? = self.domain else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case nil: break
-    }
-    try { if let v = self._order {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    } }()
-    try { if let v = self._formerSize {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-    } }()
-    try { if let v = self._rebootedDomain {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 15)
-    } }()
-    switch self.protection {
-    case .protectionWantedSince?: try {
-      guard case .protectionWantedSince(let v)? = self.protection else { preconditionFailure() }
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
-    }()
-    case .isProtected?: try {
-      guard case .isProtected(let v)? = self.protection else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 101)
-    }()
-    case nil: break
-    }
-    if self.isFrozen != false {
-      try visitor.visitSingularBoolField(value: self.isFrozen, fieldNumber: 102)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._server != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._server, fieldNumber: 1)
+      }
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 2)
+      }
+      if _storage._session != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._session, fieldNumber: 3)
+      }
+      if _storage._isConfirmed != false {
+        try visitor.visitSingularBoolField(value: _storage._isConfirmed, fieldNumber: 4)
+      }
+      switch _storage._domain {
+      case .boot?: try {
+        guard case .boot(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+      }()
+      case .restart?: try {
+        guard case .restart(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+      }()
+      case .savedState?: try {
+        guard case .savedState(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .migration?: try {
+        guard case .migration(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+      }()
+      case .running?: try {
+        guard case .running(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
+      }()
+      case .paused?: try {
+        guard case .paused(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
+      }()
+      case .halted?: try {
+        guard case .halted(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
+      }()
+      case .ended?: try {
+        guard case .ended(let v)? = _storage._domain else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case nil: break
+      }
+      try { if let v = _storage._order {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+      try { if let v = _storage._formerSize {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+      try { if let v = _storage._rebootedDomain {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 15)
+      } }()
+      switch _storage._protection {
+      case .protectionWantedSince?: try {
+        guard case .protectionWantedSince(let v)? = _storage._protection else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
+      }()
+      case .isProtected?: try {
+        guard case .isProtected(let v)? = _storage._protection else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 101)
+      }()
+      case nil: break
+      }
+      if _storage._isFrozen != false {
+        try visitor.visitSingularBoolField(value: _storage._isFrozen, fieldNumber: 102)
+      }
+      try { if let v = _storage._processor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireMachinePlacement, rhs: WireMachinePlacement) -> Bool {
-    if lhs.server != rhs.server {return false}
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.session != rhs.session {return false}
-    if lhs.isConfirmed != rhs.isConfirmed {return false}
-    if lhs.domain != rhs.domain {return false}
-    if lhs._order != rhs._order {return false}
-    if lhs._formerSize != rhs._formerSize {return false}
-    if lhs._rebootedDomain != rhs._rebootedDomain {return false}
-    if lhs.protection != rhs.protection {return false}
-    if lhs.isFrozen != rhs.isFrozen {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._server != rhs_storage._server {return false}
+        if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._session != rhs_storage._session {return false}
+        if _storage._isConfirmed != rhs_storage._isConfirmed {return false}
+        if _storage._domain != rhs_storage._domain {return false}
+        if _storage._order != rhs_storage._order {return false}
+        if _storage._formerSize != rhs_storage._formerSize {return false}
+        if _storage._rebootedDomain != rhs_storage._rebootedDomain {return false}
+        if _storage._protection != rhs_storage._protection {return false}
+        if _storage._isFrozen != rhs_storage._isFrozen {return false}
+        if _storage._processor != rhs_storage._processor {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -28611,7 +29086,7 @@ nonisolated extension WireGuestCrash: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0\u{3}last_crash\0\u{4}&kept_name\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0\u{2}Q\u{2}ports\0\u{3}ports_changed_at\0\u{4}\u{13}next_start\0\u{3}booted_at_milliseconds\0\u{3}last_crash\0\u{3}generation_id\0\u{4}%kept_name\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -28634,6 +29109,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _portsChangedAt: UInt64 = 0
     var _nextStart: WireNextStart? = nil
     var _bootedAtMilliseconds: Int64? = nil
+    var _generationID: WireUuid? = nil
     var _lastCrash: WireGuestCrash? = nil
     var _keptName: String? = nil
 
@@ -28666,6 +29142,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _portsChangedAt = source._portsChangedAt
       _nextStart = source._nextStart
       _bootedAtMilliseconds = source._bootedAtMilliseconds
+      _generationID = source._generationID
       _lastCrash = source._lastCrash
       _keptName = source._keptName
     }
@@ -28707,6 +29184,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 300: try { try decoder.decodeSingularMessageField(value: &_storage._nextStart) }()
         case 301: try { try decoder.decodeSingularInt64Field(value: &_storage._bootedAtMilliseconds) }()
         case 302: try { try decoder.decodeSingularMessageField(value: &_storage._lastCrash) }()
+        case 303: try { try decoder.decodeSingularMessageField(value: &_storage._generationID) }()
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._keptName) }()
         default: break
         }
@@ -28783,6 +29261,9 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._lastCrash {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 302)
       } }()
+      try { if let v = _storage._generationID {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 303)
+      } }()
       try { if let v = _storage._keptName {
         try visitor.visitSingularStringField(value: v, fieldNumber: 340)
       } }()
@@ -28815,6 +29296,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._portsChangedAt != rhs_storage._portsChangedAt {return false}
         if _storage._nextStart != rhs_storage._nextStart {return false}
         if _storage._bootedAtMilliseconds != rhs_storage._bootedAtMilliseconds {return false}
+        if _storage._generationID != rhs_storage._generationID {return false}
         if _storage._lastCrash != rhs_storage._lastCrash {return false}
         if _storage._keptName != rhs_storage._keptName {return false}
         return true
@@ -30120,7 +30602,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{4}\u{7}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{4}\u{6}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -30143,6 +30625,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _wasReady: Bool = false
     var _isRaw: Bool = false
     var _fileBytes: Int64 = 0
+    var _wasMadeEmpty: Bool = false
     var _formerUse: WireFormerUse? = nil
     var _writeRecords: [WireWriteRecord] = []
 
@@ -30175,6 +30658,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _wasReady = source._wasReady
       _isRaw = source._isRaw
       _fileBytes = source._fileBytes
+      _wasMadeEmpty = source._wasMadeEmpty
       _formerUse = source._formerUse
       _writeRecords = source._writeRecords
     }
@@ -30258,6 +30742,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._wasReady) }()
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
         case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._fileBytes) }()
+        case 24: try { try decoder.decodeSingularBoolField(value: &_storage._wasMadeEmpty) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._formerUse) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._writeRecords) }()
         case 245: try {
@@ -30358,6 +30843,9 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._fileBytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._fileBytes, fieldNumber: 23)
       }
+      if _storage._wasMadeEmpty != false {
+        try visitor.visitSingularBoolField(value: _storage._wasMadeEmpty, fieldNumber: 24)
+      }
       try { if let v = _storage._formerUse {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
@@ -30399,6 +30887,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._wasReady != rhs_storage._wasReady {return false}
         if _storage._isRaw != rhs_storage._isRaw {return false}
         if _storage._fileBytes != rhs_storage._fileBytes {return false}
+        if _storage._wasMadeEmpty != rhs_storage._wasMadeEmpty {return false}
         if _storage._formerUse != rhs_storage._formerUse {return false}
         if _storage._writeRecords != rhs_storage._writeRecords {return false}
         return true
@@ -30412,7 +30901,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FormerUse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}name\0\u{1}owners\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}name\0\u{1}owners\0\u{3}generation_id\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -30423,6 +30912,7 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._generationID) }()
       default: break
       }
     }
@@ -30442,6 +30932,9 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._owners {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._generationID {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -30449,6 +30942,7 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.machine != rhs.machine {return false}
     if lhs.name != rhs.name {return false}
     if lhs._owners != rhs._owners {return false}
+    if lhs._generationID != rhs._generationID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31837,7 +32331,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{2}j\u{4}devices\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -31888,6 +32382,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _addressName: String? = nil
     var _addressReport: WireAddressReport? = nil
     var _networks: WireNetworkState? = nil
+    var _devices: [WirePoolDevice] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -31946,6 +32441,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _addressName = source._addressName
       _addressReport = source._addressReport
       _networks = source._networks
+      _devices = source._devices
     }
   }
 
@@ -32012,6 +32508,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
         case 341: try { try decoder.decodeSingularStringField(value: &_storage._addressName) }()
         case 342: try { try decoder.decodeSingularMessageField(value: &_storage._addressReport) }()
+        case 640: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
         default: break
         }
       }
@@ -32168,6 +32665,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._addressReport {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 342)
       } }()
+      if !_storage._devices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._devices, fieldNumber: 640)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -32225,6 +32725,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._addressName != rhs_storage._addressName {return false}
         if _storage._addressReport != rhs_storage._addressReport {return false}
         if _storage._networks != rhs_storage._networks {return false}
+        if _storage._devices != rhs_storage._devices {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -33121,6 +33622,304 @@ nonisolated extension WireNetworkState: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.networks != rhs.networks {return false}
     if lhs.nextNumber != rhs.nextNumber {return false}
     if lhs.released != rhs.released {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireHostDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".HostDevice"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}product\0\u{1}label\0\u{1}obstacle\0\u{1}controller\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.product) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.label) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.obstacle) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.controller) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 1)
+    }
+    if !self.product.isEmpty {
+      try visitor.visitSingularStringField(value: self.product, fieldNumber: 2)
+    }
+    if !self.label.isEmpty {
+      try visitor.visitSingularStringField(value: self.label, fieldNumber: 3)
+    }
+    if !self.obstacle.isEmpty {
+      try visitor.visitSingularStringField(value: self.obstacle, fieldNumber: 4)
+    }
+    if !self.controller.isEmpty {
+      try visitor.visitSingularStringField(value: self.controller, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireHostDevice, rhs: WireHostDevice) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.product != rhs.product {return false}
+    if lhs.label != rhs.label {return false}
+    if lhs.obstacle != rhs.obstacle {return false}
+    if lhs.controller != rhs.controller {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDeviceLocation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DeviceLocation"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}address\0\u{1}product\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.product) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
+    }
+    if !self.product.isEmpty {
+      try visitor.visitSingularStringField(value: self.product, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDeviceLocation, rhs: WireDeviceLocation) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.product != rhs.product {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePoolDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolDevice"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}locations\0\u{1}groups\0\u{3}allows_root\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.locations) }()
+      case 3: try { try decoder.decodeRepeatedUInt64Field(value: &self.groups) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.allowsRoot) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.locations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.locations, fieldNumber: 2)
+    }
+    if !self.groups.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.groups, fieldNumber: 3)
+    }
+    if self.allowsRoot != false {
+      try visitor.visitSingularBoolField(value: self.allowsRoot, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePoolDevice, rhs: WirePoolDevice) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.locations != rhs.locations {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs.allowsRoot != rhs.allowsRoot {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDeviceLocationChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DeviceLocationChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}address\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.server.isEmpty {
+      try visitor.visitSingularStringField(value: self.server, fieldNumber: 1)
+    }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDeviceLocationChange, rhs: WireDeviceLocationChange) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePoolDeviceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolDeviceChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}locations\0\u{1}groups\0\u{3}allows_root\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.locations) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._groups) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self._allowsRoot) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.locations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.locations, fieldNumber: 1)
+    }
+    try { if let v = self._groups {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._allowsRoot {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePoolDeviceChange, rhs: WirePoolDeviceChange) -> Bool {
+    if lhs.locations != rhs.locations {return false}
+    if lhs._groups != rhs._groups {return false}
+    if lhs._allowsRoot != rhs._allowsRoot {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePoolDeviceRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolDeviceRequest"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}create\0\u{1}change\0\u{1}delete\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try {
+        var v: WirePoolDeviceChange?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .create(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .create(v)
+        }
+      }()
+      case 3: try {
+        var v: WirePoolDeviceChange?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .change(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .change(v)
+        }
+      }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .delete(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    switch self.kind {
+    case .create?: try {
+      guard case .create(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .change?: try {
+      guard case .change(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .delete?: try {
+      guard case .delete(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePoolDeviceRequest, rhs: WirePoolDeviceRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.kind != rhs.kind {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
