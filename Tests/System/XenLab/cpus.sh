@@ -18,7 +18,7 @@ boots() {
   pool vm set "$1" --preferred xen1
   pool vm start "$1"
   becomes "$1" Running
-  pool vm set "$1" --preferred xen1,xen2
+  pool vm set "$1" --preferred ""
   counts_on "$1"
 }
 stops() { pool vm stop "$1" --force; becomes "$1" PoweredOff; }
