@@ -62,7 +62,7 @@ struct MachineSnapshotTests {
             requirements.disks = names.map { MachineDisk("/repo/disks/\($0).img") }
             let change = ConfigurationChange(
                 basis: PoolState.digest(ofConfigurationOf: try machine), configuration: "rolled back", requirements: requirements,
-                keepsDomain: false, hostSettings: hostSettings)
+                keepsDomain: target.memory != nil, hostSettings: hostSettings)
             let present = SnapshotDefinition(name: try #require(SnapshotName("before")))
             return ask(.snapshot(.rollBack(RollbackDefinition(target: target.id, present: present, volumes: names, change: change))))
         }
