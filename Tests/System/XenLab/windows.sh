@@ -36,7 +36,8 @@ needs "they get the program and NFS" 'for id in $servers; do
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool set --voter-limit 1; in_dom0 "mkdir /nfs/vms"; pool storage create /nfs/vms
   until_true $PATIENCE "pool storage ls | grep -w ready"'
-needs "a machine for Windows starts" 'machine dc hvm iomem=relaxed "serial = \"pty\""; pool vm set dc --os windows --protect off
+needs "a machine for Windows starts" 'machine dc hvm "iomem=relaxed cryptomgr.notests" "serial = \"pty\""
+  pool vm set dc --os windows --protect off
   pool disk create system --size 2M; pool vm disk attach dc system; pool vm start dc'
 needs "the guest has the leaves and the ID" 'sees dc new'
 if wants rollback; then
