@@ -85,7 +85,7 @@ struct SnapshotCommandTests {
         try expect(new: true, after: "vm stop dc --force")
         try expect(new: true, after: "snapshot rollback dc warm --no-memory")
         try expect(new: false, after: "disk create dc-data --size 2M", "vm disk attach dc dc-data")
-        try expect(new: false, after: "vm disk detach dc xvdb", "vm disk attach dc dc-data")
+        try expect(new: true, after: "vm disk detach dc xvdb", "vm disk attach dc dc-data")
         try output("vm show dc --config").write(toFile: "\(scene.folder)/old.cfg", atomically: false, encoding: .utf8)
         try expect(new: false, after: "disk clone dc-disk1 dc-copy", "vm disk detach dc xvda")
         try expect(new: true, after: "vm disk attach dc dc-copy")

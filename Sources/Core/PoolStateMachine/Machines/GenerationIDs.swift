@@ -29,11 +29,9 @@ struct GenerationIDs: Sendable {
         for gain in gains where !isCurrent(gain.path, for: gain.machine, state) { renewWithEvent(gain.machine, &state) }
     }
 
-    /// Whether the disk is blank, or was last written under the present ID.
+    /// Only a blank disk cannot be outdated. The guest may have run from a copy while its own disk was detached.
     private static func isCurrent(_ path: String, for machine: VirtualMachineID, _ state: PoolState) -> Bool {
-        guard let volume = state.volumes.at(path) else { return false }
-        let present = state.machines.stored(machine)?.machine.generationID
-        guard volume.formerUse.map({ $0.generationID == present }) ?? volume.wasMadeEmpty else { return false }
+        guard let volume = state.volumes.at(path), volume.wasMadeEmpty, volume.formerUse == nil else { return false }
         return state.machines.conflicting(with: MachineDisk(path)).allSatisfy { $0 == machine }
     }
 
