@@ -62,6 +62,7 @@ struct MachineDraftHandlers: Handlers {
             }
             var guest = asked
             for warning in past?.warnings ?? [] { guest.note(warning.advice.text) }
+            if !settings.poolDevices.isEmpty { guest.note("The clone does not get the PCI and USB devices of the original.") }
             var source = original
             if let past { source.requirements.interfaces = past.snapshot.requirements.interfaces }
             // A clone for other networks must not reach those of the original.
