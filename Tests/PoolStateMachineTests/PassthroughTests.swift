@@ -142,6 +142,9 @@ struct PassthroughTests {
         var replaced = scene
         try replaced.plug(into: PoolScene.three, product: 2)
         let findings = AlertCauses(replaced.state, at: replaced.state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: .zero)
+        #expect(replaced.protection(of: machine) == .on && !replaced.state.roomForOneFailure().hasRoom)
+        replaced.protect(machine, .off)
+        replaced.protect(machine, .auto)
         #expect(replaced.protection(of: machine) == .off)
         #expect(findings.map(\.cause.message.code).contains(Message.alertDevicesUnavailable.code))
 

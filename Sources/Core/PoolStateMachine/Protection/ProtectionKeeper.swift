@@ -5,7 +5,6 @@ import PoolModel
 /// Keeps the place of the slots and the protection of placements in step with one command. It is made before the command is applied.
 ///
 /// A fault never switches a confirmed protection off: storage and holders fail just when protection is needed. Only a decision does that.
-/// The exception is the loss of the last spare of a machine's device.
 struct ProtectionKeeper {
     private enum Subject {
         /// With the placement and the disks from before the command. A machine that is off counts as protected if a start would

@@ -126,10 +126,14 @@ package struct ProtectionReview {
         guard !names.isEmpty else { return nil }
         // The end of a lease crashes a guest with a device. After a fault of all servers, only `on_crash` would start it again.
         if machine.requirements.endActions.onCrash?.isRestart == false { return Message.deviceNeedsRestart(vm: machine.name) }
+        // After a power cut, the spare may be missing for a while. The machine's own server could then never confirm a new protection.
+        let isConfirmed = machine.isProtected
         let equipped = state.activeServers.count { server in
             if server.id == machine.placement?.server { return true }
             guard machine.preferredServers.isEmpty || machine.preferredServers.contains(server.id) else { return false }
-            return server.roles.contains(.virtualMachine) && names.allSatisfy { state.devices.works($0, on: server) }
+            guard server.roles.contains(.virtualMachine) else { return false }
+            if isConfirmed { return names.allSatisfy { state.devices[$0]?.location(on: server.id) != nil } }
+            return names.allSatisfy { state.devices.works($0, on: server) }
         }
         return equipped >= 2 ? nil : Message.devicePreventsProtection(devices: names)
     }
