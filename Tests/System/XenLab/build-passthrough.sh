@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Adds the files for passthrough.sh to the image of build-image.sh.
 #
-#   dom0-passthrough.cpio   Domain-0 with the device model, systemd, pciback, and the drivers for NVMe and USB disks
-#   guest-passthrough.cpio  the tiny guest with these drivers and pcifront
+#   dom0-passthrough.cpio      Domain-0 with the device model, systemd, pciback, and the drivers for NVMe and USB disks
+#   guest-passthrough.cpio.gz  the tiny guest with these drivers, pcifront and /copy
 #
 # In both, `drivers NAME...` loads these modules.
 set -euo pipefail
@@ -31,8 +31,23 @@ for name; do
   while read -r file; do insmod "$file" 2>/dev/null || true; done < "/drivers/$name"
 done
 SCRIPT
+# A first process for the guest. It loads the modules in its arguments, and keeps copying the first block of each disk to the second one.
+install /dev/stdin "$into/copy" <<'SCRIPT'
+#!/bin/sh
+export PATH=/usr/sbin:/usr/bin
+mount -t proc proc /proc
+mount -t devtmpfs dev /dev
+echo "GUEST loads $*"
+drivers "$@"
+while :; do
+  for disk in /dev/nvme0n1 /dev/sda; do
+    [ ! -b $disk ] || dd if=$disk of=$disk bs=4096 count=1 seek=1 iflag=direct conv=notrunc,fsync status=none
+  done
+  sleep 2
+done
+SCRIPT
 pack() { (cd "$into" && find . | LC_ALL=C sort | cpio -o -H newc --quiet -R 0:0); }
-{ gzip -dc "$IMAGE/guest.cpio.gz"; pack; } > "$IMAGE/guest-passthrough.cpio"
+{ gzip -dc "$IMAGE/guest.cpio.gz"; pack; } | gzip > "$IMAGE/guest-passthrough.cpio.gz"
 
 # The agent must load pciback itself.
 install /dev/stdin "$into/usr/sbin/modprobe" <<'SCRIPT'

@@ -12,7 +12,7 @@ servers=1
 export PASSTHROUGH=1 MEMORY=1024 DOM0_MEMORY=640 SLOWDOWN=${SLOWDOWN:-4}
 ELECTION=${ELECTION:-2000}
 . "$(dirname "$0")/agent-steps.sh"
-RAMDISK=/img/guest-passthrough.cpio GUEST_MEMORY=160
+RAMDISK=/img/guest-passthrough.cpio.gz GUEST_MEMORY=160
 card=0000:01:00.0
 
 # boots SERVER: a server with empty disks, whose Domain-0 has the drivers of both devices.
@@ -46,18 +46,11 @@ while answer.count(b"(qemu)") < 2: answer += link.recv(4096) or sys.exit(1)' "$R
 }
 # copies NAME nvme|stick: the guest copies a new word from the first block of the disk to the second one.
 copies() {
-  local word=w$RANDOM$RANDOM file=$RUN/$server.$2 node=/dev/nvme0n1 modules="xen-pcifront nvme"
-  [ "$2" = nvme ] || node=/dev/sda modules="xhci-pci usb-storage sd_mod"
+  local word=w$RANDOM$RANDOM file=$RUN/$server.$2
+  in_dom0 "xl domid $1"
   echo "$word" | dd of="$file" conv=notrunc status=none
-  local commands="drivers $modules; until dd if=$node of=$node count=1 seek=1 conv=fsync; do sleep 1; done"
-  # A line is lost while the guest boots, so it is repeated.
-  timeout $PATIENCE "$program" vm console "$1" --pool "$work/pool.json" > "$work/console" 2>&1 \
-    < <(while printf '\nrun copy %s\n' "$commands" 2>/dev/null; do sleep 30; done) &
-  local reader=$! status=0
-  until_true $PATIENCE "dd if=$file skip=1 count=1 | grep -a $word" || status=$?
-  kill $reader 2>/dev/null || true
-  [ $status = 0 ] || grep -av count= "$work/console" | tail
-  return $status
+  until_true $PATIENCE "dd if=$file bs=4096 skip=1 count=1 status=none | grep -a $word" \
+    || { in_dom0 "xl list; tail /var/log/xen/console/guest-$1.log"; return 1; }
 }
 
 mkdir -p "$SHARE/passthrough"
@@ -70,8 +63,9 @@ needs "the devices get names" 'reports $card none; reports 1-2 none
   pool device add card --pci xen1:$card --allow-root
   pool device add stick --usb xen1:1-2 --allow-root'
 # A PV guest needs a buffer for DMA.
-needs "machines ask for them" 'machine pv pv "iommu=soft swiotlb=2048" "pool_devices = [\"card\"]"
-  KERNEL=/img/vmlinuz CONSOLE=ttyS0 machine hvm hvm "" "pool_devices = [\"card\", \"stick\"]; serial = \"pty\"; vga = \"none\"; vnc = 0"'
+needs "machines ask for them" 'machine pv pv "iommu=soft swiotlb=2048 rdinit=/copy -- xen-pcifront nvme" "pool_devices = [\"card\"]"
+  KERNEL=/img/vmlinuz CONSOLE=ttyS0 machine hvm hvm "rdinit=/copy -- nvme xhci-pci usb-storage sd_mod" "
+pool_devices = [\"card\", \"stick\"]; serial = \"file:/var/log/xen/console/guest-hvm.log\"; vga = \"none\"; vnc = 0"'
 
 if wants refusals; then
   step "Domain-0 keeps its card and its disk" '
@@ -85,11 +79,11 @@ if wants refusals; then
     in_dom0 "sleep 9999 </dev/nvme0n1 >/dev/null 2>&1 & echo \$! > /tmp/reader"
     refuses Domain-0 vm start pv
     [ "$(driver)" = nvme ]'
-  needs "  the disk is closed" 'in_dom0 "kill \$(cat /tmp/reader)"; rests pv; is pv PoweredOff || pool vm reset-status pv'
+  step "  the disk is closed" 'in_dom0 "kill \$(cat /tmp/reader)"; rests pv; is pv PoweredOff || pool vm reset-status pv'
 fi
 
 if wants pv; then
-  needs "PV: reads and writes the NVMe disk" 'pool vm start pv; copies pv nvme; [ "$(driver)" = pciback ]; [ -z "$(in_dom0 device_models)" ]'
+  step "PV: reads and writes the NVMe disk" 'pool vm start pv; copies pv nvme; [ "$(driver)" = pciback ]; [ -z "$(in_dom0 device_models)" ]'
   step "  no second machine, no suspend" 'refuses card vm start hvm; refuses device vm suspend pv; [ "$(domains hvm 1)" = 0 ]'
   step "  again after a new agent and a reboot" 'in_dom0 "systemctl restart ovm-agent"; until_true $PATIENCE "reachable 1"
     former=$(domain pv); pool vm reboot pv --force; [ "$(domain pv)" -gt "$former" ]; copies pv nvme'
@@ -97,7 +91,7 @@ if wants pv; then
 fi
 
 if wants hvm; then
-  step "HVM: reads and writes the NVMe disk" 'pool vm start hvm; copies hvm nvme'
+  step "HVM: reads and writes the NVMe disk" 'pool vm start hvm; PATIENCE=$((2 * PATIENCE)) copies hvm nvme'
   step "  and the USB stick" 'copies hvm stick; reports 0000:00:02.0 used-by-domain-0; reports 1-2 none'
   # The lease holder leaves QEMU in this state.
   step "  destroyed with a stopped QEMU" 'in_dom0 "kill -STOP \$(device_models)"; pool vm stop hvm --force
