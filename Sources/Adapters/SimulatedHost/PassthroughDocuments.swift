@@ -6,12 +6,14 @@ struct SimulatedDeviceDocument: Codable, Sendable {
     let product: String
     let label: String
     let obstacle: String?
+    let controller: String?
 
     init(_ device: HostDevice) {
         address = device.address.text
         product = device.product.description
         label = device.label
         obstacle = device.obstacle?.rawValue
+        controller = device.controller?.text
     }
 
     /// Returns the devices, sorted by address.
@@ -24,7 +26,12 @@ struct SimulatedDeviceDocument: Codable, Sendable {
                 obstacle?.rawValue == document.obstacle
             else { throw DocumentFault("an item of `devices` has an invalid `address`, `product` or `obstacle`") }
             guard !devices.contains(where: { $0.address == address }) else { throw DocumentFault("`devices` has the same address twice") }
-            devices.append(HostDevice(address: address, product: product, label: document.label, obstacle: obstacle))
+            var device = HostDevice(address: address, product: product, label: document.label, obstacle: obstacle)
+            device.controller = document.controller.flatMap { DeviceAddress($0) }
+            guard document.controller == nil || device.controller?.bus == .pci else {
+                throw DocumentFault("`controller` is no PCI address")
+            }
+            devices.append(device)
         }
         return devices.sorted { $0.address < $1.address }
     }
