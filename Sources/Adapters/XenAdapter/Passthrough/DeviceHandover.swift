@@ -26,7 +26,7 @@ struct DeviceHandover {
             try check(device)
             if let path = userDiskPaths.first(where: { DeviceUse(sysfs).controllers(ofFile: $0).contains(device.address) }) {
                 throw XenFailure(
-                    what, reason: "\(device.subject) has the user disk path \(path). Choose another device from `ovm server devices`.")
+                    what, reason: "\(device.subject) has the user disk path \(path). Choose another device (`ovm server devices`).")
             }
             if device.address.bus == .pci { try requireUnassigned(device) }
         }
@@ -48,8 +48,8 @@ struct DeviceHandover {
     }
 
     private static func fault(of found: HostDevice?, expecting product: DeviceProduct) -> String? {
-        let search = "Look for its address with `ovm server devices`."
-        let other = "Choose another device from `ovm server devices`."
+        let search = "Look for its address (`ovm server devices`)."
+        let other = "Choose another device (`ovm server devices`)."
         guard let found else { return "is missing. \(search)" }
         guard found.product == product else { return "should be the product \(product), but is \(found.product). \(search)" }
         guard let obstacle = found.obstacle else { return nil }
