@@ -11,18 +11,19 @@ servers=1
 [[ $parts != *migration* ]] || servers="1 2"
 export HVM=1 MEMORY=${MEMORY:-1024} DOM0_MEMORY=${DOM0_MEMORY:-512} SLOWDOWN=${SLOWDOWN:-4}
 . "$(dirname "$0")/agent-steps.sh"
-KERNEL=/img/vmlinuz RAMDISK=/nfs/probe.cpio.gz CONSOLE=ttyS0 GUEST_MEMORY=144 TYPING_PAUSE=10
+KERNEL=/img/vmlinuz RAMDISK=/nfs/probe.cpio.gz CONSOLE=ttyS0 GUEST_MEMORY=144
 roots+=(--storage-root /nfs)
 
 # sees NAME new|same: the guest must read the ID that the pool shows. That ID must be a new one, or the last one.
 # a7e has the bits for the reference counter (1), synic (2), stimer (3), the reference TSC (9) and the frequencies (11), and Xen's base.
 sees() {
-  local id question=at-$SECONDS
+  local id question=at-$SECONDS end=$((SECONDS + PATIENCE))
   id=$(of "$1" generationID | tr -d -)
   [ ${#id} = 32 ]
   if [ "$2" = new ]; then fails grep -s "$id" "$work/ids"; else tail -1 "$work/ids" | grep "$id"; fi
   echo "$id" >> "$work/ids"
-  hears "$1" "$question"
+  # Each connection is short, because the client takes the slow clock of a silent server for a lost connection.
+  until PATIENCE=40 TYPING_PAUSE=8 hears "$1" "$question"; do [ $SECONDS -lt $end ]; done
   grep -a -o -m1 "Hv#1 a7e $id GUEST heard $question" "$work/console" || { echo "expected $id"; tail -3 "$work/console"; return 1; }
 }
 
