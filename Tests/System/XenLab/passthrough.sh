@@ -102,21 +102,23 @@ if wants hvm; then
 fi
 
 if wants lease; then
+  is_protected() { of "$1" protection | grep "status.: .protected"; }
+  # The HVM guest need not boot. The part `hvm` has changed the product in the USB port.
+  needs "each device has a guest" 'pool device set stick --usb xen1:1-2; pool vm set hvm --device stick --memory 112M
+    pool vm start hvm; pool vm pause hvm; pool vm start pv; copies pv nvme'
   needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
-  needs "a machine with a card is protected" 'server=2 reports $card none
+  needs "the guests are protected" 'server=2 reports $card none; server=3 reports 1-2 none
     until_true $PATIENCE "pool pool set --ha-slots none"
     pool device set card --pci xen2:$card
-    pool vm start pv
-    until_true $PATIENCE "of pv protection | grep \"status.: .protected\""
-    server=$(place pv) copies pv nvme'
-  victim=$(place pv)
-  needs "the end of the lease ends the guest" './boot.sh isolate $victim
-    in_dom0 -$victim "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log
-      gone pv || [[ \$(state pv) == *[cd]* ]]; grep has.ended.domain /var/log/ovm/lease-holder.log"'
-  server=$(other "$victim")
-  needs "  it gets the card of the other server" 'until_true $PATIENCE "runs $server pv"; ./boot.sh join $victim
-    until_true $PATIENCE "reachable $victim"; copies pv nvme'
-  step "  the first card is free again" 'in_dom0 -$victim "until_true $PATIENCE gone pv; xl pci-assignable-list" | grep $card'
+    pool device set stick --usb xen3:1-2
+    until_true $PATIENCE "is_protected pv && is_protected hvm"'
+  step "the end of the lease ends the guests" './boot.sh isolate 1
+    in_dom0 "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log; xl list
+      [[ \$(state pv) == *c* ]]; [[ \$(state hvm) == *c* ]]; grep State:.T /proc/\$(device_models)/status"'
+  step "  one gets the card of another server" 'until_true $PATIENCE "runs 2 pv"; ./boot.sh join 1
+    pool vm stop hvm --force; server=2 copies pv nvme'
+  step "  the first devices are free again" 'in_dom0 "until_true $PATIENCE gone pv; until_true $PATIENCE gone hvm
+    [ -z \"\$(device_models)\" ]; xl pci-assignable-list" | grep $card'
 fi
 
 [ $failures = 0 ]
