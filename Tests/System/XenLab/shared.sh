@@ -292,7 +292,7 @@ for part in $all_parts; do
     is_ready=1
   fi
   # A power cut ends the record of the programs.
-  case $part in lock | late | power) attempt part_secrets ;; esac
+  case $part in lock | late | unrecorded | power) attempt part_secrets ;; esac
   attempt "part_$part"
   [ $status = 0 ] || is_ready=
 done
