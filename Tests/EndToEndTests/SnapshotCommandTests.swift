@@ -8,7 +8,7 @@ struct SnapshotCommandTests {
     init() throws { scene = try ProgramScene() }
 
     private func ovm(_ line: String) throws -> ProgramScene.Outcome {
-        try scene.run(line.split(separator: " ").map(String.init) + ["--pool", SharedPool.file])
+        try scene.run(line.split(separator: " ").map(String.init) + ["--pool", SharedPool.file], variables: ["VISUAL": "true"])
     }
 
     @discardableResult
