@@ -49,6 +49,14 @@ struct OracleVM3Tests {
             store.read().machines.map(\.name) == ["Payroll-2", "web", "web-3", "web-2", "0004fb", "old-db-incoming", "taken-2", "0004fb-2"])
     }
 
+    @Test("a name in the form of a UUID gets a prefix")
+    func avoidsUUIDs() {
+        var store = Store("a")
+        store.add("VirtualMachines/0", "5ec7e75e-0000-4000-8000-000000000001")
+
+        #expect(store.read().machines.map(\.name) == ["vm-5ec7e75e-0000-4000-8000-000000000001"])
+    }
+
     @Test("ISO files and single disks have the Manager's name, or their title, or their identifier")
     func namesFiles() {
         let ids = ["1", "2", "3"].map { String(repeating: $0, count: 32) }

@@ -27,6 +27,9 @@ package struct VirtualMachineName: Hashable, Comparable, Sendable, CustomStringC
         self.text = text
     }
 
+    /// Nil unless the text has the form of a UUID. Only the machine with this UUID can have such a name.
+    package var uuid: UniqueIdentifier? { text.utf8.count == 36 ? UniqueIdentifier(text) : nil }
+
     package static func < (left: VirtualMachineName, right: VirtualMachineName) -> Bool {
         left.text < right.text
     }

@@ -8,6 +8,7 @@ package enum Reference<Name: Hashable & Sendable, Number: Hashable & Sendable>: 
     package var name: Name? { if case .named(let name) = self { name } else { nil } }
 }
 
+/// A name in the form of a UUID means the machine with that UUID.
 package typealias MachineReference = Reference<VirtualMachineName, VirtualMachineID>
 package typealias MemberReference = Reference<ServerName, ServerID>
 package typealias RuleReference = Reference<RuleName, RuleID>

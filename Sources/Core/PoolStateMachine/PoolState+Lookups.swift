@@ -60,7 +60,7 @@ extension PoolState {
     package func machine(_ reference: MachineReference) -> VirtualMachine? {
         switch reference {
         case .numbered(let id): machines[id]
-        case .named(let name): machine(named: name)
+        case .named(let name): machines.withNameOrUUID(name).flatMap { machines[$0] }
         }
     }
 

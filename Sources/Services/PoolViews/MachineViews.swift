@@ -134,9 +134,9 @@ extension PoolView {
     /// Returns a server's name, also for a removed server.
     package func name(of server: ServerID) -> String { self.server(server)?.name.text ?? "server \(server)" }
 
-    /// Finds the virtual machine that a path names.
+    /// Finds the virtual machine that a path names, by its name or its UUID.
     package func machine(atPath text: String) throws(APIRefusal) -> VirtualMachine {
-        guard let name = VirtualMachineName(text), let machine = machine(named: name) else {
+        guard let name = VirtualMachineName(text), let machine = machine(MachineReference.named(name)) else {
             throw .notFound("virtual machine", text, among: machines.map(\.name.text), list: .machines)
         }
         return machine

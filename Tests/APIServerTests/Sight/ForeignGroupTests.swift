@@ -49,13 +49,14 @@ struct ForeignGroupTests {
     private static let secretPaths: [(prefix: String, name: String)] = [
         ("/v1/vms/{name}", "payroll-db"), ("/v1/rules/{name}", "bonus-apart"), ("/v1/accounts/{name}", "fiona-cfo"),
         ("/v1/groups/{name}", "finance"), ("/v1/volumes/{name}", "crown-jewels"), ("/v1/templates/{name}", "treasure-base"),
+        ("/v1/vms/{name}", "5ec7e75e-0000-4000-8000-000000000001"),
     ]
 
-    @Test("a secret object gets the same answers as one that does not exist", arguments: secretPaths.map(\.prefix))
-    func sameAsUnknown(prefix: String) async throws {
+    @Test("a secret object gets the same answers as one that does not exist", arguments: secretPaths.map(\.name))
+    func sameAsUnknown(secret: String) async throws {
         let pool = try await TwoGroups(consoles: FakeConsoles())
-        let secret = try #require(Self.secretPaths.first { $0.prefix == prefix }?.name)
-        let unknown = String(repeating: "z", count: secret.count)
+        let prefix = try #require(Self.secretPaths.first { $0.name == secret }?.prefix)
+        let unknown = UniqueIdentifier(secret) == nil ? String(repeating: "z", count: secret.count) : Scene.pool
         func answer(_ sample: TwoGroups.Sample, _ name: String) async throws -> String {
             var headers = sample.headers
             if sample.method != "GET" { headers["if-match"] = "\"1\"" }

@@ -85,6 +85,7 @@ extension Message {
     package static let machineNameIsKept = Message(code: "machine-name-is-kept")
     package static let machineNameIsReserved = Message(code: "machine-name-is-reserved")
     package static let machineNameIsTaken = Message(code: "machine-name-is-taken")
+    package static let machineNameIsUUID = Message(code: "machine-name-is-uuid")
     package static let machineOfImportStays = Message(code: "machine-of-import-stays")
     package static let machineOperationFailed = Message(code: "machine-operation-failed")
     package static let machinePaused = Message(code: "machine-paused")

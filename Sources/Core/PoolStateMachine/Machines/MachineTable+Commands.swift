@@ -14,9 +14,14 @@ extension MachineTable {
         switch reference {
         case .numbered(let id): return id
         case .named(let name):
-            guard let id = named(name) else { throw Refused.notFound(reference) }
+            guard let id = withNameOrUUID(name) else { throw Refused.notFound(reference) }
             return id
         }
+    }
+
+    func withNameOrUUID(_ name: VirtualMachineName) -> VirtualMachineID? {
+        guard let uuid = name.uuid else { return named(name) }
+        return withUUID(uuid)
     }
 
     /// The virtual machine with this name.

@@ -14,7 +14,10 @@ struct OracleNames {
     }
 
     mutating func machine(_ text: String, isTemplate: Bool) -> String {
-        isTemplate ? templates.add(text, Self.longestMachine) : machines.add(text, Self.longestMachine)
+        if isTemplate { return templates.add(text, Self.longestMachine) }
+        // The pool reads such a name as the UUID of a machine.
+        let isUUID = text.split(separator: "-").map(\.count) == [8, 4, 4, 4, 12] && text.allSatisfy { $0.isHexDigit || $0 == "-" }
+        return machines.add(isUUID ? "vm-\(text)" : text, Self.longestMachine)
     }
 
     /// Takes a name as it is. Returns nil if the name is taken, or if the pool does not accept it.

@@ -129,6 +129,12 @@ package enum BackupAPI {
             problems: [.notFound, .conflict])
     }
 
+    package static var showBackupPlan: Endpoint<NoBody, BackupPlanDocument> {
+        Endpoint(
+            .get, "/v1/backup-plans/{name}", for: .viewer, "One backup plan.", "It names only the machines and the groups that you see.",
+            problems: [.notFound])
+    }
+
     package static var changeBackupPlan: Endpoint<ChangeBackupPlanRequest, BackupPlanDocument> {
         Endpoint(
             .patch, "/v1/backup-plans/{name}", for: .administrator, "Changes a backup plan.",

@@ -158,6 +158,7 @@ enum MachineWords {
         Xen reserves the name {name} for migrations. => Choose a name with another ending.
         """,
         .machineNameIsTaken: "The name {vm} is taken in this pool. => Choose another name.",
+        .machineNameIsUUID: "The name {name} has the form of a UUID, but is not the UUID of this machine. => Choose another name.",
         .machineOfImportStays: """
         The import of virtual machine {vm} did not complete, and the pool could not delete the machine. {cause}
         """,

@@ -5,16 +5,17 @@ extension PoolClient {
     ///
     /// - Returns: the task that deletes the disks, and a sentence about each disk.
     package func deleteMachineWithDisks(_ name: String) async throws(ClientError) -> (done: DoneDocument, fates: [String]) {
-        let paths = try await machine(name).requirements.diskPaths
+        let found = try await machine(name)
+        let paths = found.requirements.diskPaths
         let volumes = try await volumes(machine: name).elements
         let done = try await deleteMachine(name, withDisks: true)
         var fates: [String] = []
-        for volume in volumes where volume.kind != "iso" || volume.madeWith == name {
+        for volume in volumes where volume.kind != "iso" || volume.madeWith == found.name {
             guard let present = try await visibleVolume(volume.name), present.status != "deleting" else {
                 fates.append("\(volume.kind == "iso" ? "ISO file" : "Disk") \"\(volume.name)\" was deleted.")
                 continue
             }
-            fates.append(Self.reason(for: present, isOwn: volume.madeWith == name))
+            fates.append(Self.reason(for: present, isOwn: volume.madeWith == found.name))
         }
         let known = Set(volumes.map(\.path))
         fates += paths.filter { !known.contains($0) }.map { "\($0) was kept, because the pool does not manage that file." }

@@ -21,10 +21,12 @@ struct BackupHandlers: Handlers {
     func listBackups(_ request: APIRequest) async throws(APIRefusal) -> Reply<BackupListDocument> {
         let (page, name) = (try ListPage<String>(request) { $0 }, request.query["vm"])
         if let name, VirtualMachineName(name) == nil { throw .badField("vm", name, expected: "the name of a virtual machine") }
+        let uuid = name.flatMap { UniqueIdentifier($0) }
         let (listings, isAdministrator) = (try await listings(for: request), try await isAdministrator(request))
         return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
             let shown = listings.flatMap(\.backups).filter { backup in
                 let subject = backup.stored.subject
+                if let uuid { return state.sees(backup) && subject.kind == .machine && subject.identifier == uuid }
                 return state.sees(backup)
                     && (name == nil || subject.kind == .machine && subject.name == name || state.machine(of: backup)?.name.text == name)
             }

@@ -10,6 +10,7 @@ struct BackupPlanHandlers: Handlers {
     static let routes = [
         Route(BackupAPI.listBackupPlans, listBackupPlans),
         Route(BackupAPI.addBackupPlan, addBackupPlan),
+        Route(BackupAPI.showBackupPlan, showBackupPlan),
         Route(BackupAPI.changeBackupPlan, changeBackupPlan),
         Route(BackupAPI.runBackupPlan, runBackupPlan),
         Route(BackupAPI.removeBackupPlan, removeBackupPlan),
@@ -26,6 +27,15 @@ struct BackupPlanHandlers: Handlers {
         var documents: [BackupPlanDocument] = []
         for plan in plans { documents.append(await document(of: plan.definition, read.document, showsTargets: isAdministrator)) }
         return Reply(Page(documents, next: next?.text), read, consistency)
+    }
+
+    func showBackupPlan(_ request: APIRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
+        let name = try BackupHandlers.name(request.parameter("name"))
+        let consistency = try RequestValues.consistency(of: request)
+        let read = try await reads.look(request, consistency) { state, _ throws(APIRefusal) in state }
+        let plan = try Self.plan(name, in: read.document)
+        let isAdministrator = try await BackupHandlers(api: api).isAdministrator(request)
+        return Reply(await document(of: plan.definition, read.document, showsTargets: isAdministrator), read, consistency)
     }
 
     func addBackupPlan(_ request: APIRequest, _ wanted: AddBackupPlanRequest) async throws(APIRefusal) -> Reply<BackupPlanDocument> {
@@ -100,7 +110,7 @@ struct BackupPlanHandlers: Handlers {
         let (plan, state) = read.document
         let shown = await document(of: plan.definition, state, showsTargets: true)
         guard isNew else { return Reply(shown, read) }
-        return Reply(shown, read, status: 201, headers: [.location(BackupAPI.removeBackupPlan.path(name.text))])
+        return Reply(shown, read, status: 201, headers: [.location(BackupAPI.showBackupPlan.path(name.text))])
     }
 
     // MARK: Values

@@ -123,7 +123,7 @@ extension PoolView {
     /// Returns the index of the object's last change; nil if the object does not exist.
     func version(of subject: APISubject) -> LogIndex? {
         switch subject {
-        case .machine(let text): VirtualMachineName(text).flatMap { machine(named: $0)?.changedAt }
+        case .machine(let text): VirtualMachineName(text).flatMap { machine(MachineReference.named($0))?.changedAt }
         case .server(let text): ServerName(text).flatMap { server(named: $0)?.changedAt }
         case .task(let text): UInt64(text).flatMap { self.task(TaskID($0))?.changedAt }
         case .rule(let text): ruleIfAny(atPath: text)?.changedAt

@@ -8,6 +8,7 @@ import VMConfigFile
 /// The filter of a list of virtual machines: a name pattern, a tag, a status, a server and an address. All given conditions must match.
 struct MachineSelection: Sendable {
     private let pattern: NamePattern?
+    private let uuid: UniqueIdentifier?
     private let tag: TagSelector?
     private let status: MachineStatus?
     private let server: ServerName?
@@ -15,6 +16,7 @@ struct MachineSelection: Sendable {
 
     init(_ request: APIRequest) throws(APIRefusal) {
         pattern = request.query["name"].map { NamePattern($0) }
+        uuid = request.query["name"].flatMap { UniqueIdentifier($0) }
         address = try request.query["address"].map { (text) throws(APIRefusal) in
             let (ip, mac) = (IPAddress(text), MACAddress(text)?.value)
             guard ip != nil || mac != nil else { throw .badValue("address", text, expected: "an IP address or a MAC address") }
@@ -45,7 +47,7 @@ struct MachineSelection: Sendable {
     }
 
     private func includes(_ stored: StoredMachine) -> Bool {
-        if let pattern, !pattern.matches(stored.machine.name.text) { return false }
+        if let pattern, stored.machine.uuid != uuid, !pattern.matches(stored.machine.name.text) { return false }
         if let status, stored.status != status { return false }
         if let ip = address?.ip, !stored.machine.addresses.contains(ip) { return false }
         if let mac = address?.mac, !stored.machine.requirements.interfaces.contains(where: { $0.address == mac }) { return false }

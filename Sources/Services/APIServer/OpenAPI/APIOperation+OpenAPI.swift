@@ -27,7 +27,8 @@ extension APIOperation {
         let segments = path.split(separator: "/")
         let inPath = zip(segments, segments.dropFirst()).filter { $1.hasPrefix("{") }.map { resource, part in
             let name = String(part.dropFirst().dropLast())
-            return APIParameter(name, Self.form(of: name, in: resource), "Percent-encoded.", isRequired: true).json(in: "path")
+            let text = resource == "vms" ? "The name or the UUID of the virtual machine." : "Percent-encoded."
+            return APIParameter(name, Self.form(of: name, in: resource), text, isRequired: true).json(in: "path")
         }
         var common: [APIParameter] = kind == .write ? [.idempotencyKey, .reason] : []
         if isAboutVersions { common.append(kind == .write ? .ifMatch : .ifNoneMatch) }

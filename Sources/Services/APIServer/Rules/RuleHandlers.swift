@@ -33,7 +33,7 @@ struct RuleHandlers: Handlers {
     }
 
     func createRule(_ request: APIRequest, _ wanted: CreateRuleRequest) async throws(APIRefusal) -> Reply<RuleDocument> {
-        let definition = try Self.definition(wanted)
+        let definition = try Self.definition(wanted, machines: try await names(wanted.machines, request))
         let written = try await writes.write(.createRule(definition), for: request)
         let made = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
             RuleDocument(try state.rule(atPath: definition.name.text), state, isComplete: true)
@@ -42,7 +42,9 @@ struct RuleHandlers: Handlers {
     }
 
     func changeRule(_ request: APIRequest, _ wanted: ChangeRuleRequest) async throws(APIRefusal) -> Reply<RuleDocument> {
-        let change = try Self.change(wanted)
+        let added = try await names(wanted.addMachines, request)
+        let removed = try await names(wanted.removeMachines, request)
+        let change = try Self.change(wanted, adding: added, removing: removed)
         return try await writes.write(.rule(try References.rule(request), .change(change)), for: request) { state, _ throws(APIRefusal) in
             RuleDocument(try state.rule(atPath: request.parameter("name")), state, isComplete: true)
         }
@@ -54,7 +56,16 @@ struct RuleHandlers: Handlers {
 
     // MARK: Reading
 
-    private static func definition(_ wanted: CreateRuleRequest) throws(APIRefusal) -> RuleDefinition {
+    /// Replaces each UUID by the name of its machine, because a rule lists names.
+    private func names(_ texts: [String]?, _ request: APIRequest) async throws(APIRefusal) -> [VirtualMachineName] {
+        let given = try Self.machines(texts ?? [])
+        guard given.contains(where: { $0.uuid != nil }) else { return given }
+        return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) -> [VirtualMachineName] in
+            given.map { state.machine(MachineReference.named($0))?.name ?? $0 }
+        }.document
+    }
+
+    private static func definition(_ wanted: CreateRuleRequest, machines: [VirtualMachineName]) throws(APIRefusal) -> RuleDefinition {
         guard let name = RuleName(wanted.name) else {
             throw .badValue("name", wanted.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
         }
@@ -63,13 +74,15 @@ struct RuleHandlers: Handlers {
         }
         let strength = try strength(wanted.strength ?? RuleStrength.hard.rawValue)
         let tags = try RequestValues.selectors(wanted.tags ?? [], most: PoolLimits.tagsPerRule)
-        return RuleDefinition(name: name, kind: kind, strength: strength, machines: try machines(wanted.machines ?? []), tags: tags)
+        return RuleDefinition(name: name, kind: kind, strength: strength, machines: machines, tags: tags)
     }
 
-    private static func change(_ wanted: ChangeRuleRequest) throws(APIRefusal) -> RuleChange {
+    private static func change(
+        _ wanted: ChangeRuleRequest, adding added: [VirtualMachineName], removing removed: [VirtualMachineName]
+    ) throws(APIRefusal) -> RuleChange {
         RuleChange(
             strength: try wanted.strength.map { (word) throws(APIRefusal) in try strength(word) },
-            addedMachines: try machines(wanted.addMachines ?? []), removedMachines: try machines(wanted.removeMachines ?? []),
+            addedMachines: added, removedMachines: removed,
             addedTags: try RequestValues.selectors(wanted.addTags ?? [], most: PoolLimits.tagsPerRule),
             removedTags: try RequestValues.selectors(wanted.removeTags ?? [], most: PoolLimits.tagsPerRule))
     }
