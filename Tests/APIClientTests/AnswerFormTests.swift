@@ -7,7 +7,7 @@ import Testing
 @Suite("Output formats")
 struct AnswerFormTests {
     private let tags = TagListDocument(
-        machine: "web01", tags: [TagDocument(key: "owner", value: "storage"), TagDocument(key: "tier", value: "1")])
+        vm: "web01", tags: [TagDocument(key: "owner", value: "storage"), TagDocument(key: "tier", value: "1")])
 
     private func text(_ form: OutputForm, style: TextStyle = TextStyle(), isStream: Bool = false) throws -> String {
         try AnswerForm(form, style: style, isStream: isStream).text(of: tags) { PoolText.table(of: tags.tags) }
@@ -18,15 +18,15 @@ struct AnswerFormTests {
         #expect(try text(.table) == "KEY    VALUE\nowner  storage\ntier   1\n")
         #expect(try text(.table, style: TextStyle(hasHeadings: false)) == "owner  storage\ntier   1\n")
         #expect(try text(.name) == "owner\ntier\n")
-        #expect(try text(.json).hasPrefix("{\n  \"machine\" : \"web01\",\n"))
+        #expect(try text(.json).hasPrefix("{\n  \"tags\" : [\n"))
         #expect(
             try text(.yaml) == """
-                machine: web01
                 tags:
                   - key: owner
                     value: storage
                   - key: tier
                     value: "1"
+                vm: web01
 
                 """)
     }
@@ -35,8 +35,8 @@ struct AnswerFormTests {
     func separatesDocuments() throws {
         #expect(
             try text(.json, isStream: true)
-                == #"{"machine":"web01","tags":[{"key":"owner","value":"storage"},{"key":"tier","value":"1"}]}"# + "\n")
-        #expect(try text(.yaml, isStream: true).hasPrefix("---\nmachine: web01\n"))
+                == #"{"tags":[{"key":"owner","value":"storage"},{"key":"tier","value":"1"}],"vm":"web01"}"# + "\n")
+        #expect(try text(.yaml, isStream: true).hasPrefix("---\ntags:\n"))
     }
 
     @Test("wide shows the columns that a normal table omits")

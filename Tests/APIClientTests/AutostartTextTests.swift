@@ -51,7 +51,7 @@ struct AutostartTextTests {
     @Test("a locked machine is marked, and the command that unlocks it is shown")
     func showsLock() {
         var machine = Self.machine("db01", "Running")
-        machine.locked = true
+        machine.isLocked = true
 
         #expect(MachineText.table(of: [machine]).text.contains("Running, locked"))
         #expect(MachineText.properties(of: machine).text(in: TextStyle()).contains("until you run `ovm vm unlock db01`"))

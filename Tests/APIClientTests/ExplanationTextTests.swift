@@ -8,7 +8,7 @@ import Testing
 struct ExplanationTextTests {
     private static func check(chosen: String?, isLive: Bool = true, blockedReason: String? = nil) -> String {
         let document = MigrationCheckDocument(
-            machine: "web01", from: "alpha", chosen: chosen, isLive: isLive, blockedReason: blockedReason, servers: [])
+            vm: "web01", from: "alpha", chosen: chosen, isLive: isLive, blockedReason: blockedReason, servers: [])
         return ExplanationText.text(of: document).text.split(separator: "\n").last.map(String.init) ?? ""
     }
 
@@ -25,7 +25,7 @@ struct ExplanationTextTests {
     @Test("a check for an unsuitable server does not deny that other servers fit")
     func requestedServer() {
         var check = MigrationCheckDocument(
-            machine: "web01", from: "alpha", chosen: nil, isLive: true, blockedReason: nil,
+            vm: "web01", from: "alpha", chosen: nil, isLive: true, blockedReason: nil,
             servers: [ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)])
         check.remedy = RemedyDocument(text: "Choose beta.")
 
@@ -36,7 +36,7 @@ struct ExplanationTextTests {
 
     @Test("if a start would be refused, the explanation says so first, and names no server for scripts")
     func refusedStart() {
-        var explanation = ExplanationDocument(machine: "web01", chosen: "beta", servers: [])
+        var explanation = ExplanationDocument(vm: "web01", chosen: "beta", servers: [])
         let free = ExplanationText.text(of: explanation).note
         explanation.blockedReason = "It is Unknown. Wait."
         let lost = ExplanationText.text(of: explanation).note
@@ -49,7 +49,7 @@ struct ExplanationTextTests {
     @Test("no server is marked as chosen for a machine that already runs")
     func marksLaterStart() {
         let server = ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)
-        let explanation = ExplanationDocument(machine: "web01", chosen: "beta", blockedReason: "It already runs.", servers: [server])
+        let explanation = ExplanationDocument(vm: "web01", chosen: "beta", blockedReason: "It already runs.", servers: [server])
 
         let text = ExplanationText.text(of: explanation).text
 

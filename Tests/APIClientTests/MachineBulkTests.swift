@@ -123,7 +123,7 @@ struct MachineBulkTests {
         #"{"name":"\#(name)","id":1,"uuid":"u","status":"Running","intent":"running","epoch":1,"#
             + #""requirements":{"domainType":"pv","memoryMiB":1,"virtualCPUs":1,"interfaces":[],"diskPaths":[],"newImageMiB":0,"#
             + #""maximumMemoryMiB":1,"maximumVirtualCPUs":1,"onPowerOff":"destroy","onReboot":"restart","onCrash":"destroy"},"#
-            + #""preferredServers":[],"tagCount":0,"operations":[],"autostart":true,"startOrder":5,"startDelaySeconds":0,"locked":false"#
+            + #""preferredServers":[],"tagCount":0,"operations":[],"autostart":true,"startOrder":5,"startDelaySeconds":0,"isLocked":false"#
             + (task.map { ",\"task\":\($0)" } ?? "") + "}"
     }
 

@@ -14,7 +14,7 @@ struct NameCompletionTests {
             switch request.path {
             case "/v1/servers": .answer(status: 200, body: #"{"servers":[]}"#)
             case "/v1/vms/web01/tags":
-                .answer(status: 200, body: #"{"machine":"web01","tags":[{"key":"owner","value":"a"},{"key":"e\u001b","value":"b"}]}"#)
+                .answer(status: 200, body: #"{"vm":"web01","tags":[{"key":"owner","value":"a"},{"key":"e\u001b","value":"b"}]}"#)
             case "/v1/tasks": .answer(status: 200, body: #"{"tasks":[\#(Self.task(7, "done")),\#(Self.task(8, "running"))]}"#)
             default: .answer(status: 404, body: "{}")
             }
@@ -30,7 +30,7 @@ struct NameCompletionTests {
     @Test("a list is completed after its last comma, without the names that it already has")
     func completesLists() async throws {
         try await withPool { _ in
-            .answer(status: 200, body: #"{"machine":"web01","tags":[{"key":"a","value":""},{"key":"b","value":""}]}"#)
+            .answer(status: 200, body: #"{"vm":"web01","tags":[{"key":"a","value":""},{"key":"b","value":""}]}"#)
         } claim: { path in
             let words = ["ovm", "vm", "--pool", path, "web01", "a,"]
             let completion = Self.completion(words)

@@ -72,8 +72,8 @@ struct PoolClientTests {
         try await withClient { request, _ in
             switch request.path {
             case "/v1/vms/web01/tags?prefix=a":
-                .answer(status: 200, body: #"{"machine":"web01","tags":[{"key":"a/b","value":"1"}],"next":"a/b"}"#)
-            default: .answer(status: 200, body: #"{"machine":"web01","tags":[{"key":"a/c","value":"2"}]}"#)
+                .answer(status: 200, body: #"{"vm":"web01","tags":[{"key":"a/b","value":"1"}],"next":"a/b"}"#)
+            default: .answer(status: 200, body: #"{"vm":"web01","tags":[{"key":"a/c","value":"2"}]}"#)
             }
         } claim: { client, server in
             let list = try await client.tags(of: "web01", prefix: "a")
@@ -98,11 +98,11 @@ struct PoolClientTests {
     @Test("a what-if request has the assumed memory and the missing servers")
     func asksWhatIf() async throws {
         try await withClient { _, _ in
-            .answer(status: 200, body: #"{"machine":"web01","servers":[]}"#)
+            .answer(status: 200, body: #"{"vm":"web01","servers":[]}"#)
         } claim: { client, server in
             let explanation = try await client.explain("web01", memoryMiB: 65_536, without: ["alpha", "beta"])
 
-            #expect(explanation == ExplanationDocument(machine: "web01", chosen: nil, servers: []))
+            #expect(explanation == ExplanationDocument(vm: "web01", chosen: nil, servers: []))
             #expect(server.heard.map(\.path) == ["/v1/vms/web01/explain?memoryMiB=65536&without=alpha%2Cbeta"])
         }
     }
@@ -138,7 +138,7 @@ struct PoolClientTests {
                 + #""voterReplacementSeconds":600,"changedAt":0},"#
                 + #""servers":{"total":0,"reachable":0,"inMaintenance":0},"machines":{"total":0,"byStatus":{}},"#
                 + #""capacity":{"memoryMiB":0,"virtualCPUs":0,"networkKbps":0},"free":{"memoryMiB":0,"virtualCPUs":0,"networkKbps":0}},"#
-                + #""servers":[],"machines":[],"rules":[],"tags":[{"machine":"\#(name)","key":"k","value":"v"}],"tagCount":2,"#
+                + #""servers":[],"machines":[],"rules":[],"tags":[{"vm":"\#(name)","key":"k","value":"v"}],"tagCount":2,"#
                 + #""ruleCount":0,"meta":{"term":1,"index":9}"# + (next.map { #","next":"\#($0)"}"# } ?? "}")
         }
         try await withClient { request, _ in
@@ -146,7 +146,7 @@ struct PoolClientTests {
         } claim: { client, server in
             let state = try await client.poolState(at: 7)
 
-            #expect(state.document.tags.map(\.machine) == ["a", "b"])
+            #expect(state.document.tags.map(\.vm) == ["a", "b"])
             #expect(state.document.next == nil)
             #expect(server.heard.map(\.path) == ["/v1/pool/state?at=7", "/v1/pool/state?after=7%2Ftag%2Fa%2Fk"])
         }

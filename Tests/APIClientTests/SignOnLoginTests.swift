@@ -10,7 +10,7 @@ struct SignOnLoginTests {
         {"deviceCode": "d-1", "userCode": "WDJB", "address": "https://a.org/device", "intervalSeconds": 0, "lifetimeSeconds": 60}
         """#
     private static let session = #"""
-        {"isTooFast": false, "session":
+        {"slowDown": false, "session":
         {"account": "anna", "role": "user", "token": "secret", "expiresAt": "2011-06-30T08:05:09.120Z"}}
         """#
 
@@ -22,7 +22,7 @@ struct SignOnLoginTests {
         let server = try await StandInServer(pool) { request, count in
             switch count {
             case 0: .answer(status: 200, body: Self.begun)
-            case 1: .answer(status: 200, body: #"{"isTooFast": false}"#)
+            case 1: .answer(status: 200, body: #"{"slowDown": false}"#)
             case 2: .answer(status: 502, body: problem)
             default: .answer(status: 200, body: Self.session)
             }

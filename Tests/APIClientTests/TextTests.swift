@@ -10,7 +10,8 @@ struct TextTests {
         var machines = MachineCountsDocument(total: 30, byStatus: ["Running": 30])
         machines.waitingForDisks = 28
         let slots = FindingDocument(cause: "No slots.", code: "slots-unusable")
-        let room = RoomDocument(mayFail: false, hasRoom: true, keepsMajority: true, findings: [slots], servers: [], checkedAt: 1)
+        let room = FailoverCapacityDocument(
+            mayFail: false, hasCapacity: true, keepsMajority: true, findings: [slots], servers: [], checkedAt: 1)
 
         #expect(PoolText.line(of: machines) == "30 (2 Running, 28 waiting for disks)")
         #expect(CapacityText.verdict(of: room, without: slots.cause) == ["no (see high availability)"])

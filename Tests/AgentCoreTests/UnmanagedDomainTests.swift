@@ -40,7 +40,7 @@ struct UnmanagedDomainTests {
 
         #expect(seen.map(\.domain) == [7])
         guard case .refused(let refusal) = refused else { return #expect(Bool(false), "\(refused)") }
-        #expect(refusal.type == .machineSeenOutside)
+        #expect(refusal.type == .machineRunsUnmanaged)
         #expect(scene.core.state.sightings(of: machine).isEmpty)
         #expect(scene.takeOperations().isEmpty)
     }
@@ -68,7 +68,7 @@ struct UnmanagedDomainTests {
 
         #expect(seen == [[7], [7], []])
         guard case .refused(let refusal) = refused else { return #expect(Bool(false), "\(refused)") }
-        #expect(refusal.type == .machineSeenOutside)
+        #expect(refusal.type == .machineRunsUnmanaged)
         #expect(machines.allSatisfy { scene.core.state.sightings(of: $0).isEmpty })
         #expect(scene.core.state.inconsistency == nil)
     }
@@ -118,7 +118,7 @@ struct UnmanagedDomainTests {
         scene.domains = []
         scene.elapse(.seconds(2))
 
-        #expect(!scene.core.state.events.events.contains { $0.kind.hasPrefix("vm-seen") })
+        #expect(!scene.core.state.events.events.contains { ["vm-unmanaged-found", "vm-duplicate-found"].contains($0.kind) })
     }
 
     @Test("a start is given up with its cause if an unmanaged domain appears, and the new domain is destroyed")
@@ -139,6 +139,6 @@ struct UnmanagedDomainTests {
         let abandoned = try scene.machine(machine)
         #expect(abandoned.placement == nil)
         #expect(abandoned.status == .error)
-        #expect(abandoned.cause.includes(.notStartedBesideInstance) && abandoned.cause.includes(.instanceOutside(domain: 7)))
+        #expect(abandoned.cause.includes(.notStartedBesideInstance) && abandoned.cause.includes(.unmanagedInstance(domain: 7)))
     }
 }

@@ -13,7 +13,7 @@ import Testing
 /// A pool of the servers alpha and beta with a real state, and real receivers for its alerts.
 final class AlertScene: PoolGateway, ClockPort {
     struct Received: Decodable {
-        let way: String
+        let channel: String
         /// The subject of a mail, or the path of a POST.
         let subject: String
         let text: String
@@ -98,7 +98,7 @@ final class AlertScene: PoolGateway, ClockPort {
         if case .refused(let refusal) = outcome { Issue.record("\(refusal)") }
     }
 
-    func useBothWays() {
+    func useBothChannels() {
         let change = AlertSettingsChange(
             mailTo: ["ops@example.org"], mailServer: url("smtp", "plain"), webhook: url("http", "http", "/token"))
         apply(.alerts(.configure(change)))
@@ -121,7 +121,7 @@ final class AlertScene: PoolGateway, ClockPort {
         for _ in 0..<seconds {
             facts.withLock { $0.seconds += 1 }
             await duty.review()
-            for way in AlertWay.allCases { await duty.deliver(by: way) }
+            for channel in AlertChannel.allCases { await duty.deliver(by: channel) }
         }
     }
 

@@ -8,10 +8,10 @@ import Testing
 
 @Suite("The master sends alerts", .serialized)
 struct DutyTests {
-    @Test("a lost server is sent once by each way, and once more when it is back, also across a new master")
+    @Test("a lost server is sent once by each channel, and once more when it is back, also across a new master")
     func sendsBeginAndEnd() async throws {
         let scene = try AlertScene()
-        scene.useBothWays()
+        scene.useBothChannels()
         scene.reachBeta(false)
 
         await scene.pass(19, scene.duty())
@@ -24,7 +24,7 @@ struct DutyTests {
         let ended = try scene.received()
 
         #expect(early.isEmpty)
-        #expect(opened.map(\.way) == ["mail", "webhook"] && ended.map(\.way) == ["mail", "webhook"])
+        #expect(opened.map(\.channel) == ["mail", "webhook"] && ended.map(\.channel) == ["mail", "webhook"])
         #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("RESOLVED") == true)
         #expect(opened.allSatisfy { $0.text.contains("ovm server declare-dead beta") })
         #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["resolved alert-server-unreachable"])
@@ -52,7 +52,7 @@ struct DutyTests {
     func pacesGrowth() async throws {
         let scene = try AlertScene()
         let duty = scene.duty()
-        scene.useBothWays()
+        scene.useBothChannels()
         var sentAt: [Int] = []
 
         for second in 1...70 {
@@ -66,11 +66,11 @@ struct DutyTests {
         #expect(sentAt == [1, 61, 65])
     }
 
-    @Test("a failed way is visible, is reported by the other way, and catches up")
+    @Test("a failed channel is visible, is reported by the other channel, and catches up")
     func retries() async throws {
         let scene = try AlertScene()
         let duty = scene.duty()
-        scene.useBothWays()
+        scene.useBothChannels()
         try Data().write(to: URL(filePath: "\(scene.folder)/broken"))
         scene.reachBeta(false)
 
@@ -81,8 +81,8 @@ struct DutyTests {
         let duringPause = try scene.received()
         await scene.pass(300, duty)
 
-        #expect(failures == [.webhook: .alertSendRefused(server: "alpha", way: AlertWay.webhook, detail: "HTTP status 500")])
-        #expect(mails.map(\.way) == ["mail", "mail"] && duringPause.isEmpty)
+        #expect(failures == [.webhook: .alertSendRefused(server: "alpha", channel: AlertChannel.webhook, detail: "HTTP status 500")])
+        #expect(mails.map(\.channel) == ["mail", "mail"] && duringPause.isEmpty)
         #expect(
             try scene.received().compactMap(\.alerts) == [
                 ["open alert-server-unreachable", "open alert-delivery-fails"], ["resolved alert-delivery-fails"],
@@ -96,7 +96,7 @@ struct DutyTests {
         let duty = scene.duty()
         scene.reachBeta(false)
         await scene.pass(30, duty)
-        scene.useBothWays()
+        scene.useBothChannels()
 
         scene.facts.withLock { $0.losesWrites = true }
         await scene.pass(10, duty)
@@ -111,7 +111,7 @@ struct DutyTests {
     @Test("a server without a majority sends one alert and its end, however often its agent restarts")
     func sendsOwnAlert() async throws {
         let scene = try AlertScene()
-        scene.useBothWays()
+        scene.useBothChannels()
         scene.facts.withLock { $0.hasMaster = false }
 
         await scene.pass(15, scene.duty())
@@ -130,7 +130,7 @@ struct DutyTests {
     @Test("many large alerts with hostile texts all arrive, and add no header")
     func survivesHostileTexts() async throws {
         let scene = try AlertScene()
-        scene.useBothWays()
+        scene.useBothChannels()
         let text = "x\r\nBcc: thief@example.org\r\n.\r\n<!channel> \u{e4}\u{2028}" + String(repeating: "\"", count: 2_000)
         let causes = (0..<25).map { AlertCause("hostile/\($0)", .critical, .foreign(text)) }
         scene.apply(.alerts(.report(present: causes, gone: [])), by: .server(AlertScene.alpha))
@@ -139,7 +139,7 @@ struct DutyTests {
         let received = try scene.received()
 
         #expect(received.compactMap(\.alerts).joined().count == 25 && received.count < 12)
-        for mail in received where mail.way == "mail" { #expect(mail.headers?.count == 9 && mail.to == ["ops@example.org"]) }
-        for post in received where post.way == "webhook" { #expect(!post.text.contains("<")) }
+        for mail in received where mail.channel == "mail" { #expect(mail.headers?.count == 9 && mail.to == ["ops@example.org"]) }
+        for post in received where post.channel == "webhook" { #expect(!post.text.contains("<")) }
     }
 }

@@ -50,7 +50,7 @@ class Mailbox:
     async def handle_DATA(self, server, session, envelope):
         mail = email.message_from_bytes(envelope.content, policy=email.policy.strict)
         record(
-            way="mail", subject=mail["Subject"], headers=mail.keys(), to=envelope.rcpt_tos, text=" ".join(mail.get_content().split()),
+            channel="mail", subject=mail["Subject"], headers=mail.keys(), to=envelope.rcpt_tos, text=" ".join(mail.get_content().split()),
             isEncrypted=server.transport.get_extra_info("ssl_object") is not None, isLoggedIn=bool(session.authenticated))
         return "250 OK"
 
@@ -60,7 +60,7 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         status = 500 if os.path.exists(f"{folder}/broken") else 302 if "moved" in self.path else 200
         if status == 200:
-            record(way="webhook", subject=self.path, text=body["text"], alerts=[f"{a['status']} {a['code']}" for a in body["alerts"]])
+            record(channel="webhook", subject=self.path, text=body["text"], alerts=[f"{a['status']} {a['code']}" for a in body["alerts"]])
         self.send_response(status)
         self.send_header("Location", "/elsewhere")
         self.send_header("Content-Length", "0")

@@ -149,7 +149,7 @@ struct RestoreTests {
         #expect(db["fixedAddresses"] as? [String] == ["10.0.20.207"] && db["cloudInit"] != nil)
         #expect(try ovm.object("vm show web")["group"] as? String == "shop" && ovm.names("vm ls --tag env=prod") == ["db", "web"])
         #expect(try ovm.object("account show sara")["status"] as? String == "locked" && ovm.names("rule ls") == ["apart"])
-        #expect(try ovm("backup plan ls -o json").contains(/"isOn" *: *false/))
+        #expect(try ovm("backup plan ls -o json").contains(/"isEnabled" *: *false/))
         let results = try ovm.object("pool restore --from vault")["results"] as? [[String: Any]]
         let again = try #require(results?.first?["objects"] as? [[String: Any]])
         #expect(Set(again.map { $0["status"] as? String }) == ["present", "left-out"])

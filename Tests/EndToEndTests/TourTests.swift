@@ -17,7 +17,7 @@ struct TourTests {
         let file = try APIJSON.decode(PoolFile.self, from: Data(contentsOf: URL(filePath: "\(folder)/pool.json")))
         let client = try PoolClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
         let machines = try await client.machines().elements
-        let room = try await client.call(CapacityAPI.showRoom)
+        let room = try await client.call(CapacityAPI.showFailoverCapacity)
         let template = try await client.template("linux")
         let day = try await client.call(API.showUsage).processors.compactMap(\.self)
         await client.shutdown()

@@ -14,7 +14,7 @@ struct WitnessTests {
         func read<Document: Decodable>(_ outcome: ProgramScene.Outcome) throws -> Document? {
             outcome.status == 0 ? try APIJSON.decode(Document.self, from: Data(outcome.output.utf8)) : nil
         }
-        func room() throws -> RoomDocument? { try read(ovm("pool", "room", "-o", "json")) }
+        func room() throws -> FailoverCapacityDocument? { try read(ovm("pool", "capacity", "-o", "json")) }
         func machine() throws -> MachineDocument? { try read(ovm("vm", "show", "ward", "-o", "json")) }
         try pool.scene.eventually("the pool to take changes") { try ovm("pool", "set", "--ha-lease", "fast").status == 0 }
         let alone = try room()
@@ -47,6 +47,6 @@ struct WitnessTests {
         #expect(alone?.keepsMajority == false && alone?.findings.first?.code == "majority-has-too-few-voters")
         #expect(servers.contains(#/tiny +active +witness/#), "\(servers)")
         #expect(explanation.output.contains(survivor) && !explanation.output.contains("tiny"), "\(explanation)")
-        #expect(try room().map { !$0.hasRoom && !$0.keepsMajority } == true)
+        #expect(try room().map { !$0.hasCapacity && !$0.keepsMajority } == true)
     }
 }

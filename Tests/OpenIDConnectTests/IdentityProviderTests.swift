@@ -204,7 +204,7 @@ struct IdentityProviderTests {
         let second = try await scene.port.person(ofDevice: begun.deviceCode)
 
         #expect(begun.userCode == "WDJB-MJHT" && begun.interval == .seconds(5))
-        #expect(first == .waiting(isTooFast: false))
+        #expect(first == .waiting(slowDown: false))
         guard case .confirmed(let person) = second else {
             Issue.record("the login was not confirmed")
             return

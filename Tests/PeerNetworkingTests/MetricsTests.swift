@@ -63,7 +63,7 @@ struct MetricsTests {
 
         let stranger = try await FrameChannel.connect(to: agent, nil)
         stranger.send(bytes: Array("GET / HTTP/1.1\r\n\r\n".utf8))
-        try await eventually("the stranger is not counted") { await Self.value(store, "ovm_peer_strangers_refused_total") == 1 }
+        try await eventually("the stranger is not counted") { await Self.value(store, "ovm_peer_connections_refused_total") == 1 }
 
         await stranger.close()
         await agent.network.close()

@@ -47,7 +47,7 @@ struct RuleTests {
             "alpha": .hostsOpponent(vm: "web01", others: 0, rule: "spread"), "beta": .hostsOpponent(vm: "web02", others: 2, rule: "spread"),
         ]
         #expect(Self.refusals(decision).mapValues(\.message) == expected)
-        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "kept-apart" })
+        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "anti-affinity-rule" })
     }
 
     @Test("hard affinity accepts only the server of the other members, and names that server")
@@ -57,7 +57,7 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(2))
         let expected = Message.lacksPartner(vm: "db01", others: 0, server: "beta", rule: "pair")
         #expect(Self.refusals(decision).mapValues(\.message) == ["alpha": expected, "gamma": expected])
-        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "kept-together" })
+        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "affinity-rule" })
     }
 
     @Test("a rule changes nothing if none of its other members is placed")
@@ -84,7 +84,7 @@ struct RuleTests {
         #expect(decision.chosen == nil)
         #expect(
             Self.refusals(decision).mapValues(\.type.rawValue) == [
-                "alpha": "kept-together", "beta": "kept-apart", "gamma": "kept-together",
+                "alpha": "affinity-rule", "beta": "anti-affinity-rule", "gamma": "affinity-rule",
             ])
     }
 
@@ -173,6 +173,6 @@ struct RuleTests {
 
         let decision = try Self.decide([try Self.rule("spread", .antiAffinity, at: [1: ("a", 1), 2: ("b", 1)])], among: servers)
 
-        #expect(Self.refusals(decision).mapValues(\.type.rawValue) == ["alpha": "lost", "beta": "kept-apart"])
+        #expect(Self.refusals(decision).mapValues(\.type.rawValue) == ["alpha": "lost", "beta": "anti-affinity-rule"])
     }
 }

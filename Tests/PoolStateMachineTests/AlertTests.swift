@@ -439,7 +439,8 @@ struct AlertTests {
 
         #expect(
             pool.open.prefix(4) == [
-                .alertWebCertificateEnds(days: 3), .alertNoRoom(reason: Message.foreign("no room")), .alertAuthorityEnds(days: 3),
+                .alertWebCertificateEnds(days: 3), .alertNoFailoverCapacity(reason: Message.foreign("no room")),
+                .alertAuthorityEnds(days: 3),
                 .alertServerCertificateEnds(server: "alpha", days: 3),
             ])
         #expect(pool.codes.last == Message.alertRebootFailed.code)
@@ -539,7 +540,7 @@ struct AlertTests {
         let lost = PoolView(pool.scene.state, seenBy: .everything)
         let room = lost.roomForOneFailure()
         #expect(sound.countWaitingForDisks() == 0 && lost.countWaitingForDisks() == 1)
-        #expect(sound.shortage(in: room)?.code == Message.roomIsLacking.code)
+        #expect(sound.shortage(in: room)?.code == Message.capacityIsLacking.code)
         #expect(lost.shortage(in: room)?.code == Message.machineDoesNotFit.code)
     }
 

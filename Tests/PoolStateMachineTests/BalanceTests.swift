@@ -100,7 +100,7 @@ struct BalanceTests {
         for _ in 0..<4 {
             let found = plan(scene, after: .seconds(7_200))
             guard case .done(.task(let task)) = scene.apply(found.command) else { break }
-            #expect(scene.state.reasonAgainstBalance == .balanceRestsForTask(task: task))
+            #expect(scene.state.reasonAgainstBalance == .balanceWaitsForTask(task: task))
             for move in found.moves {
                 while scene.state.machines[move.machine]?.migration == nil, let job = scene.state.maintenanceJobs.first {
                     try #require(scene.apply(.maintain(.advance(task, step: job.step, next: nil)), by: .master(one)) == .done(.none))
@@ -139,9 +139,9 @@ struct BalanceTests {
         var (scene, _) = try pool(machines: 2)
         #expect(scene.state.reasonAgainstBalance == nil)
         scene.reach(three, false)
-        #expect(scene.state.reasonAgainstBalance == .balanceRestsForServer(server: "gamma"))
+        #expect(scene.state.reasonAgainstBalance == .balanceWaitsForServer(server: "gamma"))
         scene.apply(.maintenance(server: two, isOn: true))
-        #expect(scene.state.reasonAgainstBalance == .balanceRestsForMaintenance(server: "beta"))
+        #expect(scene.state.reasonAgainstBalance == .balanceWaitsForMaintenance(server: "beta"))
     }
 
     @Test("the master applies a plan only if that is switched on, above the threshold, and after a whole quiet time")

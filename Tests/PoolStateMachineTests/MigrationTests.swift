@@ -237,7 +237,7 @@ struct MigrationTests {
         pool.report(.received)
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
-        #expect(pool.scene.state.tasks[pool.task]?.cause.includes(.instanceOutside(domain: 9, server: "alpha")) == true)
+        #expect(pool.scene.state.tasks[pool.task]?.cause.includes(.unmanagedInstance(domain: 9, server: "alpha")) == true)
     }
 
     @Test("anti-affinity counts an incoming machine: another member neither migrates there nor starts there")

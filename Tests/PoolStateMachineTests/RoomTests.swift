@@ -139,7 +139,7 @@ struct RoomTests {
             }
         }
         let kinds: Set<PlacementRefusalType> = [
-            .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .keptApart, .keptTogether, .bridgeMissing, .storageNotSeen,
+            .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .antiAffinityRule, .affinityRule, .bridgeMissing, .storageNotSeen,
         ]
         #expect(kinds.isSubset(of: misfits) && restarts > 200, "\(misfits), \(restarts) restarts")
     }

@@ -6,7 +6,7 @@ import Testing
 @Suite("Unmanaged domains of the pool's machines")
 struct UnmanagedDomainTests {
     private static func kinds(_ scene: PoolScene) -> [String] {
-        scene.state.events.events.map(\.kind).filter { $0.hasPrefix("vm-seen") || $0.hasPrefix("vm-gone") }
+        scene.state.events.events.map(\.kind).filter { $0.hasPrefix("vm-unmanaged") || $0.hasPrefix("vm-duplicate") }
     }
 
     @Test("a machine with an unmanaged domain is not started; the refusal names the server, the domain and the remedy")
@@ -19,12 +19,12 @@ struct UnmanagedDomainTests {
         let sightings = scene.state.sightings(of: machine)
         scene.see([], by: PoolScene.two)
 
-        expectRefused(refused, .machineSeenOutside)
+        expectRefused(refused, .machineRunsUnmanaged)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.includes(.instanceOutside(domain: 7, server: "beta")))
+        #expect(refusal.message.includes(.unmanagedInstance(domain: 7, server: "beta")))
         #expect(refusal.message.includes(.shutDownInstanceOnServer(domain: 7, server: "beta")))
         #expect(sightings.map(\.domain) == [7])
-        #expect(Self.kinds(scene) == ["vm-seen-outside", "vm-gone-outside"])
+        #expect(Self.kinds(scene) == ["vm-unmanaged-found", "vm-unmanaged-gone"])
         #expect(scene.state.sightings(of: machine).isEmpty)
         try scene.start(machine)
     }
@@ -41,7 +41,7 @@ struct UnmanagedDomainTests {
 
         #expect(decision.chosen == nil)
         for verdict in decision.verdicts {
-            guard case .refused(.seenOutside(let sighting)) = verdict.finding else { return #expect(Bool(false), "\(verdict)") }
+            guard case .refused(.runsUnmanaged(let sighting)) = verdict.finding else { return #expect(Bool(false), "\(verdict)") }
             #expect(sighting.name.text == "beta")
         }
         #expect(without.chosen == PoolScene.one)
@@ -59,9 +59,9 @@ struct UnmanagedDomainTests {
 
         scene.see(unmanagedDomains, by: PoolScene.two)
 
-        expectRefused(scene.apply(.deleteMachine(stopped)), .machineSeenOutside)
-        expectRefused(scene.apply(.rebootMachine(running, force: false)), .machineSeenOutside)
-        expectRefused(scene.apply(.unpauseMachine(paused)), .machineSeenOutside)
+        expectRefused(scene.apply(.deleteMachine(stopped)), .machineRunsUnmanaged)
+        expectRefused(scene.apply(.rebootMachine(running, force: false)), .machineRunsUnmanaged)
+        expectRefused(scene.apply(.unpauseMachine(paused)), .machineRunsUnmanaged)
         try scene.stop(running)
     }
 
@@ -72,7 +72,7 @@ struct UnmanagedDomainTests {
 
         scene.see([UnmanagedDomain(machine: machine, domain: 7)], by: PoolScene.two)
 
-        #expect(Self.kinds(scene) == ["vm-seen-twice"])
+        #expect(Self.kinds(scene) == ["vm-duplicate-found"])
         #expect(scene.state.machines[machine]?.status == .running)
         #expect(scene.state.machines[machine]?.placement?.server == PoolScene.one)
     }
@@ -89,7 +89,7 @@ struct UnmanagedDomainTests {
         let ended = try #require(scene.state.machines[machine])
         #expect(ended.placement == nil)
         #expect(ended.status == .error)
-        #expect(ended.cause.includes(.notRestarted) && ended.cause.includes(.instanceOutside(server: "beta")))
+        #expect(ended.cause.includes(.notRestarted) && ended.cause.includes(.unmanagedInstance(server: "beta")))
     }
 
     @Test("an unmanaged domain stays listed while its server is lost or its agent restarts, until a new report or a new boot")
@@ -100,9 +100,9 @@ struct UnmanagedDomainTests {
         scene.see([unmanagedDomain], by: PoolScene.two)
 
         scene.reach(PoolScene.two, false)
-        expectRefused(scene.apply(.startMachine(machine)), .machineSeenOutside)
+        expectRefused(scene.apply(.startMachine(machine)), .machineRunsUnmanaged)
         scene.apply(.released(server: PoolScene.two, session: SessionNumber(1)), by: .server(PoolScene.two))
-        expectRefused(scene.apply(.startMachine(machine)), .machineSeenOutside)
+        expectRefused(scene.apply(.startMachine(machine)), .machineRunsUnmanaged)
         scene.open(PoolScene.two)
         #expect(scene.state.servers[PoolScene.two]?.unmanagedDomains == [unmanagedDomain])
         scene.open(PoolScene.two, boot: 2)
@@ -127,7 +127,7 @@ struct UnmanagedDomainTests {
         scene.open(PoolScene.two, unmanagedDomains: unmanagedDomains)
 
         #expect(scene.state.servers[PoolScene.two]?.unmanagedDomains == [unmanagedDomains[0], unmanagedDomains[2]])
-        expectRefused(scene.apply(.startMachine(foreign)), .machineSeenOutside)
+        expectRefused(scene.apply(.startMachine(foreign)), .machineRunsUnmanaged)
     }
 
     @Test("only the server itself reports its unmanaged domains, in its session, each machine once and in order")

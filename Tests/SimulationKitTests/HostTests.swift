@@ -121,7 +121,7 @@ import Testing
         let other = try #require(scene.serversInOrder.first { $0.id != home.id })
 
         scene.control(.startForeign(ForeignDomain(name: "vm0", uuid: machine.uuid, memory: Mebibytes(256))), other)
-        scene.expect { $0.state.events.events.contains { $0.kind == "vm-seen-twice" } }
+        scene.expect { $0.state.events.events.contains { $0.kind == "vm-duplicate-found" } }
         scene.advance(milliseconds: 5_000)
 
         #expect(try scene.machine("vm0").status == .running)

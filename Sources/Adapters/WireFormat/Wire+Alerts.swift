@@ -8,7 +8,7 @@ extension WireAlertCommand {
         switch command {
         case .configure(let change): configure = WireAlertSettings(change)
         case .report(let present, let gone): report = .with { ($0.present, $0.gone) = (present.map { WireAlertCause($0) }, gone) }
-        case .delivered(let way, let through, let failure): delivered = WireAlertDelivery(way, through: through, failure: failure)
+        case .delivered(let channel, let through, let failure): delivered = WireAlertDelivery(channel, through: through, failure: failure)
         case .dismissSecrets: dismissSecrets = true
         case .handle(let id, let handling): handle = WireAlertHandling(id, handling)
         }
@@ -22,7 +22,7 @@ extension WireAlertCommand {
             return .report(present: try wire.present.converted { (cause) throws(WireError) in try cause.model() }, gone: wire.gone)
         case .delivered(let wire):
             return .delivered(
-                try WireField.alertWay(wire.way), through: wire.through, failure: wire.hasFailure ? try wire.failure.model() : nil)
+                try WireField.alertChannel(wire.channel), through: wire.through, failure: wire.hasFailure ? try wire.failure.model() : nil)
         case .dismissSecrets: return .dismissSecrets
         case .handle(let wire): return .handle(wire.alert, try wire.model())
         case nil: throw .unknown("alerts.kind")
@@ -72,16 +72,16 @@ extension WireAlertMark {
 }
 
 extension WireField {
-    fileprivate static func alertWay(_ word: String) throws(WireError) -> AlertWay {
-        guard let way = AlertWay(rawValue: word) else { throw .unknown("alerts.way") }
-        return way
+    fileprivate static func alertChannel(_ word: String) throws(WireError) -> AlertChannel {
+        guard let channel = AlertChannel(rawValue: word) else { throw .unknown("alerts.channel") }
+        return channel
     }
 }
 
 extension WireAlertDelivery {
-    fileprivate init(_ way: AlertWay, through: UInt64 = 0, failure: PoolModel.Message?) {
+    fileprivate init(_ channel: AlertChannel, through: UInt64 = 0, failure: PoolModel.Message?) {
         self.init()
-        (self.way, self.through) = (way.rawValue, through)
+        (self.channel, self.through) = (channel.rawValue, through)
         if let failure { self.failure = WireMessage(failure) }
     }
 }
@@ -136,7 +136,7 @@ extension WireAlertState {
     init(_ table: AlertTable) {
         self.init()
         (settings, revision) = (WireAlertSettings(AlertSettingsChange(to: table.settings)), table.revision)
-        failures = AlertWay.allCases.compactMap { way in table.failures[way].map { WireAlertDelivery(way, failure: $0) } }
+        failures = AlertChannel.allCases.compactMap { channel in table.failures[channel].map { WireAlertDelivery(channel, failure: $0) } }
         exposedSecrets = table.exposedSecrets
         changedAt = table.changedAt.number
         alerts = table.all.map { alert in
@@ -155,13 +155,13 @@ extension WireAlertState {
         let checked: AlertSettings
         do { checked = try AlertSettings().applying(settings.model) } catch { throw .outOfRange("alerts.settings") }
         guard revision < 1 << 62, alerts.count <= Alert.mostOpen + Alert.mostEnded else { throw .outOfRange("alerts") }
-        var causes: [AlertWay: PoolModel.Message] = [:]
-        for wire in failures { causes[try WireField.alertWay(wire.way)] = try wire.failure.model() }
+        var causes: [AlertChannel: PoolModel.Message] = [:]
+        for wire in failures { causes[try WireField.alertChannel(wire.channel)] = try wire.failure.model() }
         let all = try alerts.converted { (wire) throws(WireError) in
             var alert = Alert(
                 id: wire.id, cause: try wire.cause.model(),
                 endedAt: wire.hasEndedAtMilliseconds ? PoolTime(milliseconds: wire.endedAtMilliseconds) : nil, revision: wire.revision,
-                unsent: try wire.unsent.converted(WireField.alertWay))
+                unsent: try wire.unsent.converted(WireField.alertChannel))
             if wire.hasAcknowledged { alert.acknowledged = wire.acknowledged.model }
             if wire.hasMuted { alert.muted = wire.muted.model }
             if wire.hasMarkedCause { alert.markedCause = try wire.markedCause.model() }

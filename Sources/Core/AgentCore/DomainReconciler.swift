@@ -175,7 +175,7 @@ struct DomainReconciler: Sendable {
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { .instanceOutside(domain: $0.domain, server: server) }
+            sighting: here.map { .unmanagedInstance(domain: $0.domain, server: server) }
                 ?? state.sightings(of: machine.id).first?.message,
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths,
             mayRebootAlone: pass.isAlone && domain?.state != .running && !hasDiskWork(machine, state, pass),

@@ -87,7 +87,7 @@ extension VirtualMachine {
             } else if let sighting {
                 step.endPlacement(
                     .off(.failed), task: .failed,
-                    cause: .notRestarted(cause: cause, sighting: sighting))
+                    cause: .notRestarted(cause: cause, instance: sighting))
             } else {
                 step.restart(placement, cause: cause)
             }

@@ -122,7 +122,7 @@ extension VirtualMachine {
             return (.startFailed, .startHasFailed(resume: placement.savedState != nil, cause: failure))
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
-        if let sighting = agent.sighting { return (.startFailed, .notStartedBesideInstance(sighting: sighting)) }
+        if let sighting = agent.sighting { return (.startFailed, .notStartedBesideInstance(instance: sighting)) }
         guard attempts.hasBuilt, placement.session == agent.session else {
             return (.startInterrupted, MachineStopReason.startInterrupted.message)
         }

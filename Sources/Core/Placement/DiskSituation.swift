@@ -153,7 +153,7 @@ extension PlacementRefusal {
             return .preferServerWithCopy(sharing: Self.adviceAboutSharing(path), vm: machine)
         case .diskServerUnknown(let path):
             return .tieToServer(sharing: Self.adviceAboutSharing(path), vm: machine)
-        case .seenOutside(let copy):
+        case .runsUnmanaged(let copy):
             return .shutDownInstance(server: copy.name, vm: machine, domain: copy.domain)
         case .volumeIncomplete(let volume, let defect): return defect.remedy(for: volume)
         case .repositoryNotSeen(let repository, _):

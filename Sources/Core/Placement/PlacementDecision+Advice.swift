@@ -123,7 +123,7 @@ extension PlacementRefusal {
         case .cannotProtect: return .checkServerFirst(server: server)
         case .withoutRole:
             return .addServerWithRole
-        case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
+        case .notPreferred, .leftOut, .runsThere, .runsUnmanaged, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil
         }

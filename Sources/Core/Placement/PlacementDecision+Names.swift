@@ -34,7 +34,7 @@ extension PlacementRefusal {
                     isSuspended: holder.isSuspended, storage: holder.storage))
         case .brokenRule(let conflict): .brokenRule(conflict.naming(machines: machines, rules: rules))
         // These name only servers, and the machine itself.
-        case .seenOutside, .notPreferred, .leftOut, .inMaintenance, .lost, .stopped, .joining, .dead, .withoutRole, .savedStateNotReached,
+        case .runsUnmanaged, .notPreferred, .leftOut, .inMaintenance, .lost, .stopped, .joining, .dead, .withoutRole, .savedStateNotReached,
             .processorDiffers, .runsThere, .hypervisorOlder, .storageNotShared, .diskElsewhere, .diskServerUnknown, .domainTypeNotSupported,
             .volumeIncomplete, .repositoryNotSeen, .cannotProtect, .device,
             .storageNotSeen, .storageNotMounted, .bridgeMissing, .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk:

@@ -60,7 +60,7 @@ package struct PlacementScore: Hashable, Sendable {
 
 /// The reason why a server cannot take a virtual machine, as a stable word for programs.
 package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
-    case seenOutside = "seen-outside"
+    case runsUnmanaged = "runs-unmanaged"
     case notPreferred = "not-preferred"
     case leftOut = "left-out"
     case inMaintenance = "in-maintenance"
@@ -83,8 +83,8 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
     case bridgeMissing = "bridge-missing"
     case deviceUnavailable = "device-unavailable"
     case cannotProtect = "cannot-protect"
-    case keptTogether = "kept-together"
-    case keptApart = "kept-apart"
+    case affinityRule = "affinity-rule"
+    case antiAffinityRule = "anti-affinity-rule"
     case notEnoughMemory = "not-enough-memory"
     case notEnoughProcessors = "not-enough-processors"
     case notEnoughNetwork = "not-enough-network"
@@ -94,7 +94,7 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
 /// The reason why a server cannot take a virtual machine. The rules have a fixed order, and the first one that refuses gives the reason.
 package enum PlacementRefusal: Hashable, Sendable {
     /// An unmanaged domain of the machine already exists somewhere in the pool.
-    case seenOutside(MachineSighting)
+    case runsUnmanaged(MachineSighting)
     case notPreferred
     case leftOut
     case inMaintenance
@@ -140,7 +140,7 @@ package enum PlacementRefusal: Hashable, Sendable {
 
     package var type: PlacementRefusalType {
         switch self {
-        case .seenOutside: .seenOutside
+        case .runsUnmanaged: .runsUnmanaged
         case .notPreferred: .notPreferred
         case .leftOut: .leftOut
         case .inMaintenance: .inMaintenance
@@ -163,7 +163,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .bridgeMissing: .bridgeMissing
         case .device: .deviceUnavailable
         case .cannotProtect: .cannotProtect
-        case .brokenRule(let conflict): conflict.kind == .affinity ? .keptTogether : .keptApart
+        case .brokenRule(let conflict): conflict.kind == .affinity ? .affinityRule : .antiAffinityRule
         case .notEnoughMemory: .notEnoughMemory
         case .notEnoughProcessors: .notEnoughProcessors
         case .notEnoughNetwork: .notEnoughNetwork
@@ -185,7 +185,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The reason with its figures, as a text that follows a server's name.
     package var message: Message {
         switch self {
-        case .seenOutside(let sighting): .seesInstanceOutside(domain: sighting.domain, server: sighting.name)
+        case .runsUnmanaged(let sighting): .seesUnmanagedInstance(domain: sighting.domain, server: sighting.name)
         case .notPreferred: .isNotPreferred
         case .leftOut: .isLeftOut
         case .inMaintenance: .isInMaintenance

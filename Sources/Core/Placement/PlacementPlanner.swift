@@ -48,7 +48,7 @@ package enum PlacementPlanner {
     }
 
     private static func judge(_ candidate: PlacementCandidate, at place: Int, _ question: PlacementQuestion) -> PlacementFinding {
-        if let sighting = question.sighting { return .refused(.seenOutside(sighting)) }
+        if let sighting = question.sighting { return .refused(.runsUnmanaged(sighting)) }
         if let refusal = refusalOfState(candidate, question) { return .refused(refusal) }
         guard let facts = candidate.facts else { return .refused(.joining) }
         if let refusal = question.savedState?.refusal(of: candidate.server, facts, question.requirements.domainType) {
@@ -65,7 +65,7 @@ package enum PlacementPlanner {
 
     /// Returns those reasons against a start on a candidate that do not depend on its other machines.
     static func refusalOfEquipment(at place: Int, _ question: PlacementQuestion) -> PlacementRefusal? {
-        if let sighting = question.sighting { return .seenOutside(sighting) }
+        if let sighting = question.sighting { return .runsUnmanaged(sighting) }
         if question.candidates[place].lacksProtection { return .cannotProtect }
         guard let facts = question.candidates[place].facts else { return .joining }
         if let refusal = question.refusalOfDevices(on: question.candidates[place].server, facts) { return refusal }

@@ -9,8 +9,8 @@ package enum AlertSeverity: String, Hashable, Comparable, Sendable, CaseIterable
     package static func < (left: AlertSeverity, right: AlertSeverity) -> Bool { left != right && (left == .advice || right == .critical) }
 }
 
-/// The ways by which an alert reaches people.
-package enum AlertWay: String, Hashable, Sendable, CaseIterable, MessageArgument {
+/// The channels by which an alert reaches people.
+package enum AlertChannel: String, Hashable, Sendable, CaseIterable, MessageArgument {
     case mail
     case webhook
 }
@@ -162,14 +162,14 @@ package struct Alert: Hashable, Sendable {
     package var endedAt: PoolTime?
     /// Grows with each change that people must learn of. All alerts share one counter, so it orders the deliveries.
     package var revision: UInt64
-    /// The ways that have not carried this revision yet, in the order of `AlertWay.allCases`.
-    package var unsent: [AlertWay]
+    /// The channels that have not carried this revision yet, in the order of `AlertChannel.allCases`.
+    package var unsent: [AlertChannel]
     package var acknowledged: AlertMark?
     package var muted: AlertMark?
     /// The cause as it was at the newest of these marks. Both end when the cause gets worse than this.
     package var markedCause: AlertCause?
 
-    package init(id: UInt64, cause: AlertCause, endedAt: PoolTime? = nil, revision: UInt64, unsent: [AlertWay] = []) {
+    package init(id: UInt64, cause: AlertCause, endedAt: PoolTime? = nil, revision: UInt64, unsent: [AlertChannel] = []) {
         self.id = id
         self.cause = cause
         self.endedAt = endedAt
@@ -178,7 +178,7 @@ package struct Alert: Hashable, Sendable {
     }
 
     package var isOpen: Bool { endedAt == nil }
-    /// Whether it is only a message that takes the ways of alerts. No list shows it, and the pool keeps it only until it is sent.
+    /// Whether it is only a message that takes the channels of alerts. No list shows it, and the pool keeps it only until it is sent.
     package var isNotice: Bool { !isOpen && cause.subject == Self.noticeSubject }
 }
 
@@ -188,8 +188,9 @@ package enum AlertCommand: Hashable, Sendable {
     case configure(AlertSettingsChange)
     /// A server opens or updates the alerts of these causes, and ends those of these subjects. A repetition changes nothing.
     case report(present: [AlertCause], gone: [String])
-    /// A server reports a delivery. All revisions through `through` have gone this way; 0 if nothing has. `failure` is nil if all went well.
-    case delivered(AlertWay, through: UInt64, failure: Message?)
+    /// A server reports a delivery. All revisions through `through` went by this channel; 0 if none did.
+    /// `failure` is nil if all went well.
+    case delivered(AlertChannel, through: UInt64, failure: Message?)
     /// An administrator accepts that removed servers know secrets which the pool still uses.
     case dismissSecrets
     /// A manager answers the open alert with this number, for everybody.

@@ -20,19 +20,19 @@ package struct AlertSettings: Hashable, Sendable, CustomStringConvertible, Custo
 
     package init() {}
 
-    /// The ways that are switched on, in the order of `AlertWay.allCases`.
-    package var ways: [AlertWay] { (mailTo.isEmpty ? [] : [.mail]) + (webhook.isEmpty ? [] : [.webhook]) }
+    /// The channels that are switched on, in the order of `AlertChannel.allCases`.
+    package var channels: [AlertChannel] { (mailTo.isEmpty ? [] : [.mail]) + (webhook.isEmpty ? [] : [.webhook]) }
 
     /// The sender of a mail. Most mail servers accept the address of the login, or one of their own domain.
     package var sender: String { !mailFrom.isEmpty ? mailFrom : Self.isAddress(mailUser) ? mailUser : mailTo.first ?? "" }
 
-    /// The values that decide where this way leads.
-    package func values(of way: AlertWay) -> [String] {
-        way == .mail ? [mailFrom, mailServer, mailUser, mailPassword] + mailTo : [webhook, proxy]
+    /// The values that decide where this channel leads.
+    package func values(of channel: AlertChannel) -> [String] {
+        channel == .mail ? [mailFrom, mailServer, mailUser, mailPassword] + mailTo : [webhook, proxy]
     }
 
-    package var description: String { "alerts by \(ways.map(\.rawValue))" }
-    package var customMirror: Mirror { Mirror(self, children: ["ways": ways]) }
+    package var description: String { "alerts by \(channels.map(\.rawValue))" }
+    package var customMirror: Mirror { Mirror(self, children: ["channels": channels]) }
 
     /// Returns the settings after a change. No refusal repeats a value, because a secret may have been typed in the wrong place.
     ///

@@ -134,7 +134,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     case invalidValue = "invalid-value"
     case formatNotRaised = "format-not-raised"
     case changedMeanwhile = "changed-meanwhile"
-    case machineSeenOutside = "machine-seen-outside"
+    case machineRunsUnmanaged = "machine-runs-unmanaged"
     case serverHardwareChanged = "server-hardware-changed"
     /// A server that still reports to the pool cannot be declared dead.
     case serverAlive = "server-alive"
@@ -164,7 +164,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
         case .poolExists, .staleSession, .alreadyAnswered, .idempotencyKeyReused, .serverNameTaken, .serverInUse, .serverStorageChanged,
             .machineNameTaken, .machineUUIDTaken, .machineStateForbids, .machineLocked, .forceNeeded, .noServerFits, .staleObservation,
             .taskNotCancellable, .lastAdministrator, .accountNameTaken, .accountExpired, .accountTokenTaken, .groupNameTaken, .groupInUse,
-            .quotaExceeded, .formatNotRaised, .ruleNameTaken, .ruleContradicts, .ruleMembership, .machineSeenOutside,
+            .quotaExceeded, .formatNotRaised, .ruleNameTaken, .ruleContradicts, .ruleMembership, .machineRunsUnmanaged,
             .serverHardwareChanged, .serverAlive, .serverDeclaredDead, .repositoryNameTaken, .repositoryInUse, .volumeNameTaken,
             .volumeInUse, .volumeStateForbids, .protectionUnavailable, .storageFull, .templateNameTaken:
             .conflict

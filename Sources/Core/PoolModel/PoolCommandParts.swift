@@ -132,7 +132,7 @@ package struct MachineSighting: Hashable, Sendable {
     }
 
     /// The fact as a part of a sentence.
-    package var message: Message { .instanceOutside(domain: domain, server: name) }
+    package var message: Message { .unmanagedInstance(domain: domain, server: name) }
 }
 
 /// A join token as the pool stores it. The secret is stored only as a digest.

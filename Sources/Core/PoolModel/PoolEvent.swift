@@ -188,11 +188,11 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     /// The memory of the ended guest could not be written to a file.
     case machineCoreDumpFailed = "vm-core-dump-failed"
     /// An unmanaged domain of the machine has appeared.
-    case machineSeenOutside = "vm-seen-outside"
+    case unmanagedFound = "vm-unmanaged-found"
     /// Domains of the machine exist on two or more servers.
-    case machineSeenTwice = "vm-seen-twice"
+    case duplicateFound = "vm-duplicate-found"
     /// An unmanaged domain of the machine has disappeared.
-    case machineGoneOutside = "vm-gone-outside"
+    case unmanagedGone = "vm-unmanaged-gone"
     /// A snapshot or a rollback has started.
     case snapshotBegan = "snapshot-began"
     case snapshotCreated = "snapshot-created"

@@ -65,8 +65,8 @@ package struct DeviceLogin: Hashable, Sendable {
 
 /// The answer to the question whether a person has confirmed a login.
 package enum DeviceAnswer: Hashable, Sendable {
-    /// Not yet. With `isTooFast`, the program must wait five seconds longer between two questions from now on (RFC 8628 §3.5).
-    case waiting(isTooFast: Bool)
+    /// Not yet. With `slowDown`, the program must wait five seconds longer between two questions from now on (RFC 8628 §3.5).
+    case waiting(slowDown: Bool)
     case confirmed(DirectoryPerson)
 }
 

@@ -33,18 +33,18 @@ package struct AlertCourier: Sendable {
     package init() {}
 
     func send(
-        _ letter: AlertLetter, by way: AlertWay, _ settings: AlertSettings, at time: PoolTime, within limit: Duration,
+        _ letter: AlertLetter, by channel: AlertChannel, _ settings: AlertSettings, at time: PoolTime, within limit: Duration,
         on threads: CallThreads
     ) async -> AlertDelivery {
         let cancellation = Cancellation()
         // The program ends with the wait, also when the agent stops.
         defer { cancellation.isCancelled.store(true, ordering: .relaxed) }
         let deadline = ContinuousClock.now + limit
-        let timedOut = Message.alertSendTimedOut(server: letter.server, way: way, seconds: limit.components.seconds)
+        let timedOut = Message.alertSendTimedOut(server: letter.server, channel: channel, seconds: limit.components.seconds)
         do throws(CallEnd) {
             return try await threads.run(timeout: limit + .seconds(1), slowness: limit, onSlow: { _ in }) {
                 do throws(Stop) {
-                    return try deliver(letter, by: way, settings, at: time) { () throws(Stop) in
+                    return try deliver(letter, by: channel, settings, at: time) { () throws(Stop) in
                         if ContinuousClock.now >= deadline || cancellation.isCancelled.load(ordering: .relaxed) { throw .timedOut }
                     }
                 } catch {
@@ -57,13 +57,13 @@ package struct AlertCourier: Sendable {
     }
 
     private func deliver(
-        _ letter: AlertLetter, by way: AlertWay, _ settings: AlertSettings, at time: PoolTime, check: () throws(Stop) -> Void
+        _ letter: AlertLetter, by channel: AlertChannel, _ settings: AlertSettings, at time: PoolTime, check: () throws(Stop) -> Void
     ) throws(Stop) -> AlertDelivery {
-        let isLocal = way == .mail && settings.mailServer.isEmpty
-        let body = way == .mail ? letter.mail(settings, at: time, identifier: .random(), newline: isLocal ? "\n" : "\r\n") : letter.json
-        let program = isLocal ? localMailer(settings) : ChildProgram(path: curl, arguments: arguments(for: way, settings))
+        let isLocal = channel == .mail && settings.mailServer.isEmpty
+        let body = channel == .mail ? letter.mail(settings, at: time, identifier: .random(), newline: isLocal ? "\n" : "\r\n") : letter.json
+        let program = isLocal ? localMailer(settings) : ChildProgram(path: curl, arguments: arguments(for: channel, settings))
         var output: [UInt8] = []
-        let result = try program.run(input: body, secondInput: isLocal ? nil : Self.configuration(for: way, settings), check: check) {
+        let result = try program.run(input: body, secondInput: isLocal ? nil : Self.configuration(for: channel, settings), check: check) {
             (part) throws(Stop) in
             output += part.prefix(Self.answerBytes - output.count)
         }
@@ -75,7 +75,7 @@ package struct AlertCourier: Sendable {
                 server: letter.server, status: Int(end.status), detail: Self.shown(end.errors, settings))
             return AlertDelivery(isSent: end.status == 0, failure: end.status == 0 ? nil : failure)
         }
-        return Self.outcome(of: end, answer: String(decoding: output, as: UTF8.self), by: way, settings, from: letter.server)
+        return Self.outcome(of: end, answer: String(decoding: output, as: UTF8.self), by: channel, settings, from: letter.server)
     }
 
     /// Mail systems need their setuid or setgid bit, which the agent's unit forbids. dma would fail, and Exim would accept the mail and
@@ -92,13 +92,13 @@ package struct AlertCourier: Sendable {
     // MARK: curl
 
     /// The options that are not secret. curl follows no redirect, because the next address would get the alerts unchecked.
-    private func arguments(for way: AlertWay, _ settings: AlertSettings) -> [String] {
+    private func arguments(for channel: AlertChannel, _ settings: AlertSettings) -> [String] {
         // `--disable` must be the first one: it ignores the configuration of the user.
         var words = [
             "--disable", "--config", ChildProgram.secondInputPath, "--silent", "--show-error", "--globoff", "--output", "/dev/null",
         ]
         if let authorityFile { words += ["--cacert", authorityFile] }
-        guard way == .mail else {
+        guard channel == .mail else {
             return words + [
                 "--proto", "=http,https", "--header", "Content-Type: application/json", "--header", "Expect:", "--user-agent", "ovm",
                 "--data-binary", "@-", "--write-out", "%{http_code}",
@@ -111,9 +111,9 @@ package struct AlertCourier: Sendable {
             + (isStrict ? ["--ssl-reqd"] : ["--ssl", "--insecure"])
     }
 
-    private static func configuration(for way: AlertWay, _ settings: AlertSettings) -> [UInt8] {
+    private static func configuration(for channel: AlertChannel, _ settings: AlertSettings) -> [UInt8] {
         var options = [("url", settings.webhook), ("proxy", settings.proxy)]
-        if way == .mail {
+        if channel == .mail {
             // The path is the name for EHLO.
             options = [("url", "\(settings.mailServer)/\(hostName)"), ("mail-from", settings.sender)]
             options += settings.mailTo.map { ("mail-rcpt", $0) }
@@ -135,17 +135,17 @@ package struct AlertCourier: Sendable {
 
     /// - Parameter answer: the status of HTTP, or the lines of the mail server.
     private static func outcome(
-        of end: ChildProgram.End, answer: String, by way: AlertWay, _ settings: AlertSettings, from server: String
+        of end: ChildProgram.End, answer: String, by channel: AlertChannel, _ settings: AlertSettings, from server: String
     ) -> AlertDelivery {
         // A mail server answers 4xx or 5xx to a command that it refuses. Its answer to QUIT does not count.
         let lines = answer.split(whereSeparator: \.isNewline)
-        let refusal = way == .mail ? lines.last { $0.hasPrefix("4") || $0.hasPrefix("5") }.map { shown(String($0), settings) } : nil
-        if end.status == 0, way == .mail {
+        let refusal = channel == .mail ? lines.last { $0.hasPrefix("4") || $0.hasPrefix("5") }.map { shown(String($0), settings) } : nil
+        if end.status == 0, channel == .mail {
             let isPartial =
                 settings.mailTo.count > 1 && lines.prefix { !$0.hasPrefix("354") }.contains { $0.hasPrefix("4") || $0.hasPrefix("55") }
             return AlertDelivery(isSent: true, failure: isPartial ? .alertSendRecipientRefused(server: server, detail: refusal) : nil)
         }
-        if way == .webhook, answer.hasPrefix("2") { return AlertDelivery(isSent: true) }
+        if channel == .webhook, answer.hasPrefix("2") { return AlertDelivery(isSent: true) }
         // The exit statuses are those of libcurl-errors(3).
         let fault =
             switch end.status {
@@ -157,12 +157,12 @@ package struct AlertCourier: Sendable {
             default: "other"
             }
         if fault == "other", let detail = end.status == 0 ? "HTTP status \(answer)" : refusal {
-            return AlertDelivery(failure: .alertSendRefused(server: server, way: way, detail: detail))
+            return AlertDelivery(failure: .alertSendRefused(server: server, channel: channel, detail: detail))
         }
         let cause = end.errors.split(separator: "\n").first { $0.hasPrefix("curl: (") }?.drop { $0 != ")" }.dropFirst(2) ?? ""
         // The time in such an error would make each failure another one.
         let detail = shown(String(cause).replacing(/\ after [0-9]+ ms/, with: ""), settings)
-        return AlertDelivery(failure: .alertSendFailed(server: server, way: way, detail: detail, fault: fault))
+        return AlertDelivery(failure: .alertSendFailed(server: server, channel: channel, detail: detail, fault: fault))
     }
 
     /// A foreign text without the secrets. The host of a webhook can be its only secret part.

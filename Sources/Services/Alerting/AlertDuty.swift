@@ -25,7 +25,7 @@ package actor AlertDuty: AlertPort {
         let hasFrozen: Bool
     }
 
-    /// The deliveries by one way.
+    /// The deliveries by one channel.
     private struct Line {
         /// The settings to which the other values belong.
         var values: [String] = []
@@ -61,7 +61,7 @@ package actor AlertDuty: AlertPort {
     private var losses: (subjects: [String], seen: MonotonicInstant) = ([], .zero)
     private var room: (lack: Message?, checked: MonotonicInstant)?
     private var lostMajority: LostMajority
-    private var lines: [AlertWay: Line] = [:]
+    private var lines: [AlertChannel: Line] = [:]
 
     package init(
         on server: ServerID, pool: any PoolGateway, clock: any ClockPort, directory: DataDirectory, courier: AlertCourier = AlertCourier(),
@@ -83,11 +83,11 @@ package actor AlertDuty: AlertPort {
         }
     }
 
-    /// Works until the task is cancelled. Each way has its own task, so a mail server that hangs delays no webhook.
+    /// Works until the task is cancelled. Each channel has its own task, so a mail server that hangs delays no webhook.
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { await Self.repeating(rest: 20) { await self.review() } }
-            for way in AlertWay.allCases { group.addTask { await Self.repeating(rest: 0) { await self.deliver(by: way) } } }
+            for channel in AlertChannel.allCases { group.addTask { await Self.repeating(rest: 0) { await self.deliver(by: channel) } } }
         }
     }
 
@@ -117,14 +117,14 @@ package actor AlertDuty: AlertPort {
             let losses: [String] = !isMaster && context.voters.contains(server) ? causes.subjectsOfLosses : []
             return (
                 losses: losses, findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
-                ways: state.alerts.settings.ways,
+                channels: state.alerts.settings.channels,
                 mayReport: state.refusal(ofFormat: PoolCommand.alerts(.report(present: [], gone: [])).minimumFormat) == nil
             )
         }
         guard case .value(let seen, let context) = read, !context.isStopping else { return }
         room = seen.room
         let hasMaster = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
-        changeOwnAlert { $0.follow(hasMaster: hasMaster, ways: seen.ways, at: now) }
+        changeOwnAlert { $0.follow(hasMaster: hasMaster, channels: seen.channels, at: now) }
         if hasMaster { losses = (subjects: seen.losses, seen: now.monotonic) }
         // The hold times outlast an election. After a longer time without a master, the causes may be gone.
         let foreseen = now.monotonic - losses.seen < Self.mostAge ? losses.subjects : []
@@ -168,63 +168,64 @@ package actor AlertDuty: AlertPort {
         return desk
     }
 
-    /// Sends one letter by this way, if one is due. The log learns of a delivery only afterwards, so a new master may repeat it.
-    func deliver(by way: AlertWay) async {
+    /// Sends one letter by this channel, if one is due. The log learns of a delivery only afterwards, so a new master may repeat it.
+    func deliver(by channel: AlertChannel) async {
         guard let desk = await desk() else { return }
         let settings = desk.table.settings
-        // Only this task uses the line of its way.
-        var line = lines[way].flatMap { $0.values == settings.values(of: way) ? $0 : nil } ?? Line(values: settings.values(of: way))
-        defer { lines[way] = line }
+        // Only this task uses the line of its channel.
+        var line =
+            lines[channel].flatMap { $0.values == settings.values(of: channel) ? $0 : nil } ?? Line(values: settings.values(of: channel))
+        defer { lines[channel] = line }
         if desk.isMaster, let report = line.unreported {
             if await propose(report) { line.unreported = nil }
             return
         }
         line.unreported = nil
-        let own = lostMajority.alert(of: desk.server, ways: settings.ways).flatMap { $0.unsent.contains(way) ? $0 : nil }
-        let waiting = (own.map { [$0] } ?? []) + (desk.isMaster ? desk.table.unsent(by: way) : [])
+        let own = lostMajority.alert(of: desk.server, channels: settings.channels).flatMap { $0.unsent.contains(channel) ? $0 : nil }
+        let waiting = (own.map { [$0] } ?? []) + (desk.isMaster ? desk.table.unsent(by: channel) : [])
         let now = clock.now().monotonic
         let recent = line.recent
         guard now >= line.retry, own != nil || waiting.contains(where: { recent.isDue($0, at: now) }) else { return }
         let letter = AlertLetter(pool: desk.pool, server: desk.server, fitting: waiting)
-        let delivery = await courier.send(letter, by: way, settings, at: clock.now().wall, within: Self.sendTimeout, on: threads)
+        let delivery = await courier.send(letter, by: channel, settings, at: clock.now().wall, within: Self.sendTimeout, on: threads)
         guard !Task.isCancelled else { return }
         if let failure = delivery.failure, line.pause == .zero { log.error("\(failure.words)") }
         line.pause = delivery.isSent ? .zero : min(max(line.pause * 2, Self.retries.lowerBound), Self.retries.upperBound)
         line.retry = clock.now().monotonic + line.pause
         if delivery.isSent { line.recent.note(letter.alerts, at: now) }
-        if delivery.isSent, let own { changeOwnAlert { $0.noteSent(own, by: way) } }
+        if delivery.isSent, let own { changeOwnAlert { $0.noteSent(own, by: channel) } }
         let through = delivery.isSent ? letter.alerts.last?.revision ?? 0 : 0
-        guard desk.isMaster, through > 0 || delivery.failure != desk.table.failures[way] else { return }
-        let report = AlertCommand.delivered(way, through: through, failure: delivery.failure)
+        guard desk.isMaster, through > 0 || delivery.failure != desk.table.failures[channel] else { return }
+        let report = AlertCommand.delivered(channel, through: through, failure: delivery.failure)
         if await !propose(report) { line.unreported = report }
     }
 
     // MARK: The query port
 
-    package func test() async -> [(way: AlertWay, failure: Message?)] {
+    package func test() async -> [(channel: AlertChannel, failure: Message?)] {
         guard let desk = await desk() else { return [] }
         let letter = AlertLetter(pool: desk.pool, server: desk.server, fitting: [])
         let settings = desk.table.settings
         let time = clock.now().wall
-        var results: [AlertWay: AlertDelivery] = [:]
-        await withTaskGroup(of: (AlertWay, AlertDelivery).self) { group in
-            for way in settings.ways {
+        var results: [AlertChannel: AlertDelivery] = [:]
+        await withTaskGroup(of: (AlertChannel, AlertDelivery).self) { group in
+            for channel in settings.channels {
                 group.addTask { [courier, testThreads] in
-                    (way, await courier.send(letter, by: way, settings, at: time, within: Self.testTimeout, on: testThreads))
+                    (channel, await courier.send(letter, by: channel, settings, at: time, within: Self.testTimeout, on: testThreads))
                 }
             }
-            for await (way, delivery) in group { results[way] = delivery }
+            for await (channel, delivery) in group { results[channel] = delivery }
         }
-        // An operator has just repaired the way, so the waiting alerts need not wait for the end of a long pause.
-        for (way, delivery) in results where delivery.isSent { lines[way]?.retry = .zero }
-        for (way, delivery) in results where delivery.failure == nil && desk.isMaster && desk.table.failures[way] != nil {
-            _ = await propose(.delivered(way, through: 0, failure: nil))
+        // An operator has just repaired the channel, so the waiting alerts need not wait for the end of a long pause.
+        for (channel, delivery) in results where delivery.isSent { lines[channel]?.retry = .zero }
+        for (channel, delivery) in results where delivery.failure == nil && desk.isMaster && desk.table.failures[channel] != nil {
+            _ = await propose(.delivered(channel, through: 0, failure: nil))
         }
-        return settings.ways.map { ($0, results[$0]?.failure) }
+        return settings.channels.map { ($0, results[$0]?.failure) }
     }
 
     package func ownAlert() async -> Alert? {
         guard lostMajority.record != nil, let desk = await desk() else { return nil }
-        return lostMajority.alert(of: desk.server, ways: desk.table.settings.ways)
+        return lostMajority.alert(of: desk.server, channels: desk.table.settings.channels)
     }
 }

@@ -9,7 +9,7 @@ struct LostMajority: Sendable {
         /// Milliseconds since 1970, as is `endedAt`.
         var since: Int64
         var endedAt: Int64?
-        /// The ways that have carried the present state of the alert.
+        /// The channels that have carried the present state of the alert.
         var sent: [String] = []
         /// True if the server has frozen its machines meanwhile.
         var hasFrozen: Bool?
@@ -25,8 +25,8 @@ struct LostMajority: Sendable {
 
     init(_ record: Record?) { self.record = record }
 
-    mutating func follow(hasMaster: Bool, ways: [AlertWay], at now: AgentTime) {
-        if let ended = record, ended.endedAt != nil, ways.allSatisfy({ ended.sent.contains($0.rawValue) }) { record = nil }
+    mutating func follow(hasMaster: Bool, channels: [AlertChannel], at now: AgentTime) {
+        if let ended = record, ended.endedAt != nil, channels.allSatisfy({ ended.sent.contains($0.rawValue) }) { record = nil }
         let isOpen = record != nil && record?.endedAt == nil
         guard isOpen == hasMaster else {
             differing = nil
@@ -46,20 +46,20 @@ struct LostMajority: Sendable {
         record?.sent = []
     }
 
-    func alert(of server: String, ways: [AlertWay]) -> Alert? {
+    func alert(of server: String, channels: [AlertChannel]) -> Alert? {
         record.map { record in
             Alert(
                 id: 0,
                 cause: AlertCause(
                     Self.subject, .critical, .alertNoMaster(server: server, frozen: record.hasFrozen == true),
                     since: PoolTime(milliseconds: record.since)),
-                endedAt: record.endedAt.map(PoolTime.init), revision: 0, unsent: ways.filter { !record.sent.contains($0.rawValue) })
+                endedAt: record.endedAt.map(PoolTime.init), revision: 0, unsent: channels.filter { !record.sent.contains($0.rawValue) })
         }
     }
 
     /// Notes a delivery, unless the alert has changed in the meantime.
-    mutating func noteSent(_ alert: Alert, by way: AlertWay) {
+    mutating func noteSent(_ alert: Alert, by channel: AlertChannel) {
         guard record?.since == alert.cause.since.milliseconds, record?.endedAt == alert.endedAt?.milliseconds else { return }
-        record?.sent.append(way.rawValue)
+        record?.sent.append(channel.rawValue)
     }
 }

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// The open alerts that one way has just carried. An alert that only grows waits, so a wave of faults is not a wave of mails.
+/// The open alerts that one channel has just carried. An alert that only grows waits, so a wave of faults is not a wave of mails.
 struct RecentLetters: Sendable {
     private static let pause = Duration.seconds(60)
 

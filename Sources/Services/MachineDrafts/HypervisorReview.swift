@@ -86,7 +86,7 @@ extension HypervisorReview {
             document.description = configuration.settings.oracle.summary.flatMap { $0.isEmpty ? nil : $0 }
             document.generationID = configuration.settings.hasGenerationID ? machine.generationID.description : nil
             document.nextStart = NextStartDocument(machine)
-            document.nextStart?.obstacle = state.obstacleToNextStart(of: machine)?.shown.sentence
+            document.nextStart?.blockedReason = state.obstacleToNextStart(of: machine)?.shown.sentence
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
             warnings = self.warnings(for: configuration, of: machine, state)

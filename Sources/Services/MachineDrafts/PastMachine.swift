@@ -30,7 +30,7 @@ package struct PastMachine: Sendable {
 
     package var document: SnapshotDocument {
         var document = SnapshotDocument(
-            name: snapshot.name.text, id: snapshot.id.number, vm: present.name.text, status: snapshot.work == nil ? "ready" : "making",
+            name: snapshot.name.text, id: snapshot.id.number, vm: present.name.text, status: snapshot.work == nil ? "ready" : "creating",
             consistency: snapshot.consistency.rawValue, createdAt: APITime(snapshot.createdAt))
         (document.description, document.expiresAt) = (snapshot.description, snapshot.expiresAt.map { APITime($0) })
         document.task = snapshot.work == nil ? nil : snapshot.id.number

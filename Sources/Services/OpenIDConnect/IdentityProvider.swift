@@ -73,8 +73,8 @@ package actor IdentityProvider: SignOnPort {
                 "grant_type": "urn:ietf:params:oauth:grant-type:device_code", "device_code": code,
             ])
             switch answer.error {
-            case "authorization_pending": return .waiting(isTooFast: false)
-            case "slow_down": return .waiting(isTooFast: true)
+            case "authorization_pending": return .waiting(slowDown: false)
+            case "slow_down": return .waiting(slowDown: true)
             case "expired_token": throw .refused(cause: "The login was not confirmed in the browser in time.")
             default: return .confirmed(try await port.person(provedBy: answer, nonce: nil, provider))
             }

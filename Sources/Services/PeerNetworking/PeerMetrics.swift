@@ -43,7 +43,7 @@ struct PeerMetrics: Sendable {
     private static let frames = MetricFamily("ovm_peer_frames_total", .counter, "Frames from and to other agents")
     private static let bytes = MetricFamily("ovm_peer_bytes_total", .counter, "Bytes of these frames, before TLS")
     private static let refused = MetricFamily(
-        "ovm_peer_strangers_refused_total", .counter, "Incoming connections that were closed before the handshake was complete")
+        "ovm_peer_connections_refused_total", .counter, "Incoming connections that were closed before the handshake was complete")
     private static let dropped = MetricFamily(
         "ovm_peer_messages_dropped_total", .counter, "Messages that were dropped because there was no connection or its queue was full")
     static let connections = MetricFamily(

@@ -161,7 +161,7 @@ extension PoolEventKind {
         case .tagSet, .tagDeleted, .machineStatus, .machinePlaced, .machineStopping, .machineRebooting, .machineSuspending,
             .machineMigrating, .machineMigrated, .machineMigrationFailed, .machineSavedStateDiscarded, .machineConsoleOpened,
             .machineCoreDumped,
-            .machineCoreDumpFailed, .machineSeenOutside, .machineSeenTwice, .machineGoneOutside, .machineLocked, .machineUnlocked,
+            .machineCoreDumpFailed, .unmanagedFound, .duplicateFound, .unmanagedGone, .machineLocked, .machineUnlocked,
             .taskCancelled, .ruleCreated, .volumeReady, .volumeFailed, .repositoryReady, .repositoryFilling, .accountCreated,
             .accountLoggedIn, .accountLoggedOut, .tokenCreated, .tokenRevoked, .serverJoined, .serverFacts, .serverLost, .serverReachable,
             .sessionOpened, .sessionReleased, .sessionBlocked, .maintenanceOn, .maintenanceOff, .settingChanged:

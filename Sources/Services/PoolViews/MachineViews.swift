@@ -19,7 +19,8 @@ extension MachineDocument {
             requirements: RequirementsDocument(machine.requirements), preferredServers: machine.preferredServers.map { state.name(of: $0) },
             tagCount: machine.tags.count, task: machine.task?.number, configuration: isComplete ? machine.configuration : nil,
             operations: state.allowedOperations(of: machine).map(\.rawValue),
-            unmanagedDomains: sightings.isEmpty ? nil : sightings.map { MachineCopyDocument(server: $0.name.text, domain: $0.domain) },
+            unmanagedDomains: sightings.isEmpty
+                ? nil : sightings.map { UnmanagedDomainLocationDocument(server: $0.name.text, domain: $0.domain) },
             rules: isComplete ? state.rules(of: machine).map(\.definition.name.text) : nil,
             savedState: (machine.savedState ?? machine.placement?.savedState).map { SavedStateDocument($0, state) },
             suspendsTo: isComplete && machine.allowedOperations.contains(.suspend)
@@ -29,7 +30,7 @@ extension MachineDocument {
             }, leftoversOn: machine.leftovers.isEmpty ? nil : machine.leftovers.map { state.name(of: $0.server) },
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
-            locked: machine.isLocked, owner: state.ownerName(of: machine), group: state.groupName(of: machine)?.text)
+            isLocked: machine.isLocked, owner: state.ownerName(of: machine), group: state.groupName(of: machine)?.text)
         waitsForDisks = state.awaitedRepositories(of: machine).isEmpty ? nil : true
         protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true)
         (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)
@@ -42,7 +43,7 @@ extension MachineDocument {
             cpu = machine.requirements.processorMode.rawValue
             hiddenFeatures = state.hiddenFeatures(of: machine)
             processorGaps = state.processorGaps(of: machine)
-            hostReach = state.hostReach(of: machine)
+            migrationTargets = state.migrationTargets(of: machine)
         }
         let known = machine.addresses
         addresses = known.isEmpty ? nil : known.map(\.description)
@@ -98,7 +99,7 @@ extension RequirementsDocument {
 extension ExplanationDocument {
     package init(_ machine: VirtualMachine, _ decision: PlacementDecision) {
         self.init(
-            machine: machine.name.text,
+            vm: machine.name.text,
             chosen: decision.chosen.flatMap { chosen in decision.verdicts.first { $0.server == chosen }?.name.text },
             servers: decision.verdicts.map { ServerExplanationDocument($0) })
     }

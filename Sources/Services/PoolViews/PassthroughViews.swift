@@ -19,7 +19,7 @@ extension PoolDeviceDocument {
                 document.status = "unknown"
             } else if let refusal = device.refusal(on: server.id, server.facts) {
                 document.status = "unavailable"
-                document.reason = refusal.sentence
+                document.blockedReason = refusal.sentence
             }
             return document
         }
@@ -34,8 +34,8 @@ extension ServerDevicesDocument {
         let documents = (server.facts?.devices ?? []).map { device -> ServerDeviceDocument in
             var document = ServerDeviceDocument(
                 bus: device.address.bus.rawValue, address: device.address.text, product: device.product.description, label: device.label)
-            document.obstacle = device.obstacle?.rawValue
-            document.reason = device.obstacle.map { DeviceRefusal.obstacle($0).sentence }
+            document.blockedCode = device.obstacle?.rawValue
+            document.blockedReason = device.obstacle.map { DeviceRefusal.obstacle($0).sentence }
             document.name = named.first { $0.location(on: server.id)?.address == device.address }?.name
             document.vm = document.name.flatMap { state.holder(ofDevice: $0, on: server.id)?.text }
             return document

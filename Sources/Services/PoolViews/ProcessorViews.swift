@@ -84,18 +84,18 @@ extension PoolView {
     }
 
     /// The limits of migrations after the next boot. Nil unless that boot will give the guest all features of its server.
-    func hostReach(of machine: VirtualMachine) -> [MigrationReachDocument]? {
+    func migrationTargets(of machine: VirtualMachine) -> [MigrationTargetsDocument]? {
         let needs = machine.nextStart?.requirements ?? machine.requirements
         guard needs.processorMode == .host, machine.processor == nil || machine.nextStart != nil else { return nil }
         let hosts = processorsByName
         // Few servers differ in their CPUs, so each kind is compared once.
         var takers: [GuestProcessor: [ServerName]] = [:]
-        return hosts.compactMap { host -> MigrationReachDocument? in
+        return hosts.compactMap { host -> MigrationTargetsDocument? in
             let guest = host.facts.guest(needs.domainType)
             let names: [ServerName] = takers[guest] ?? hosts.filter { guest.gap(to: $0.facts, as: needs.domainType) == nil }.map { $0.name }
             takers[guest] = names
             let targets = names.filter { $0 != host.name }.map(\.text)
-            return targets.count == hosts.count - 1 ? nil : MigrationReachDocument(server: host.name.text, targets: targets)
+            return targets.count == hosts.count - 1 ? nil : MigrationTargetsDocument(server: host.name.text, targets: targets)
         }
     }
 

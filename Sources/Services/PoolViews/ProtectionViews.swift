@@ -69,7 +69,8 @@ extension AvailabilitySettingsDocument {
             case (.named, .device(let path, _)?): path
             case (.automatic, _), (.named, nil): "auto"
             }
-        self.init(isOn: settings.isOn, leaseSeconds: settings.leaseMilliseconds / 1_000, slots: choice, slotsPath: settings.slots?.path)
+        self.init(
+            isEnabled: settings.isOn, leaseSeconds: settings.leaseMilliseconds / 1_000, slots: choice, slotsPath: settings.slots?.path)
     }
 }
 
@@ -88,7 +89,7 @@ package enum ProtectionReading {
                 seconds, "length of a lease", LeaseProfile.range.lowerBound / 1_000...LeaseProfile.range.upperBound / 1_000, unit: "s")
         }
         return AvailabilityChange(
-            isOn: wanted.isOn, leaseMilliseconds: wanted.leaseSeconds.map { $0 * 1_000 }, slots: try slots(wanted.slots))
+            isOn: wanted.isEnabled, leaseMilliseconds: wanted.leaseSeconds.map { $0 * 1_000 }, slots: try slots(wanted.slots))
     }
 
     private static func slots(_ text: String?) throws(APIRefusal) -> AvailabilityChange.Slots? {

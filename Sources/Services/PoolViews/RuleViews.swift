@@ -12,10 +12,10 @@ extension RuleDocument {
             name: definition.name.text, id: rule.id.number, kind: definition.kind.rawValue, strength: definition.strength.rawValue,
             machines: definition.machines.map(\.text), tags: definition.tags.map(\.description),
             members: members?.map { machine in
-                RuleMemberDocument(machine: machine.name.text, server: machine.placement.map { state.name(of: $0.server) })
+                RuleMemberDocument(vm: machine.name.text, server: machine.placement.map { state.name(of: $0.server) })
             },
             broken: state.breaches(of: definition).map { breach in
-                RuleBreachDocument(
+                RuleViolationDocument(
                     server: state.name(of: breach.server),
                     machines: breach.machines.prefix(APILimits.namedBreaches).map(\.name.text),
                     count: breach.machines.count)

@@ -99,7 +99,7 @@ extension ServerDocument {
 
     private static func unmanagedDomains(of server: Server, _ state: PoolView) -> [UnmanagedDomainDocument] {
         server.unmanagedDomains.compactMap { unmanagedDomain in
-            state.machine(unmanagedDomain.machine).map { UnmanagedDomainDocument(machine: $0.name.text, domain: unmanagedDomain.domain) }
+            state.machine(unmanagedDomain.machine).map { UnmanagedDomainDocument(vm: $0.name.text, domain: unmanagedDomain.domain) }
         }.sorted { $0.machine.utf8.lexicographicallyPrecedes($1.machine.utf8) }
     }
 }

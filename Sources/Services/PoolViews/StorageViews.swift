@@ -12,7 +12,7 @@ package enum RepositoryStatusWord: String, CaseIterable {
 
 /// The status of a volume, as the query port shows it.
 package enum VolumeStatusWord: String, CaseIterable {
-    case making, ready, resizing, moving, deleting, failed
+    case creating, ready, resizing, moving, deleting, failed
     /// The volume was complete, and its file does not exist any more.
     case missing
     /// The volume was complete, and its repository is lost: on all servers, or on the server of its machine.
@@ -21,7 +21,7 @@ package enum VolumeStatusWord: String, CaseIterable {
     package init(_ state: VolumeState) {
         self =
             switch state {
-            case .making: .making
+            case .making: .creating
             case .ready: .ready
             case .resizing: .resizing
             case .moving: .moving
@@ -127,7 +127,7 @@ extension TemplateDocument {
     package init(_ template: Template, _ state: PoolView, isComplete: Bool) {
         let disks = template.volumes.compactMap { state.volume($0) }
         let failure = disks.lazy.compactMap { disk in if case .failed(let cause) = disk.state { cause } else { nil } }.first
-        let status: VolumeStatusWord = failure != nil ? .failed : disks.allSatisfy(\.state.isComplete) ? .ready : .making
+        let status: VolumeStatusWord = failure != nil ? .failed : disks.allSatisfy(\.state.isComplete) ? .ready : .creating
         self.init(
             name: template.name.text, id: template.id.number, description: template.description, status: status.rawValue,
             cause: failure?.shown.sentence,

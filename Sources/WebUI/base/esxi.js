@@ -78,8 +78,8 @@ async function run(wish, show) {
   const outdated = machine.copy?.outdated ?? [];
   for (const name of outdated) await discard(name);
   if (outdated.length) machine = await tryImport(wish);
-  if (!machine.copy || machine.obstacles.length)
-    throw new Problem({ title: "The import is refused", detail: machine.obstacles.map(({ text }) => text).join(" ") });
+  if (!machine.copy || machine.blockedReasons.length)
+    throw new Problem({ title: "The import is refused", detail: machine.blockedReasons.map(({ text }) => text).join(" ") });
   const { package: name, bytes } = machine.copy;
   try {
     await request("POST", "/volumes", { body: { name, kind: "package", upload: { bytes }, group: body.group, repository: body.repository } });

@@ -44,7 +44,7 @@ export function failureVerdict(room, view) {
   if (view.census.count((machine) => Boolean(machine.waitsForDisks)))
     return { tone: "bad", word: "No", note: "Machines wait for their disks" };
   if (!room.keepsMajority) return { ...no, note: "Too few servers would remain" };
-  if (!room.hasRoom) return { ...no, note: "The other servers lack room" };
+  if (!room.hasCapacity) return { ...no, note: "The other servers lack room" };
   if (!room.mayFail) return { ...no, note: "The storage for a failover has a fault" };
   if (!unprotectedMachines) return { portions, tone: "good", word: "Yes", note: "Any one server may fail" };
   if (!protectedMachines) return { ...no, note: "No machine would start elsewhere" };

@@ -137,7 +137,7 @@ const TASK_STATUSES = {
 /** @type {Record<API.Volume["status"] | API.Repository["status"], string[]>} */
 const STORAGE_STATUSES = {
   ready: ["Ready", "done", "good"],
-  making: ["In progress", "busy", "busy"],
+  creating: ["In progress", "busy", "busy"],
   resizing: ["Resizing", "busy", "busy"],
   moving: ["Moving", "busy", "busy"],
   deleting: ["Deleting", "busy", "busy"],

@@ -41,7 +41,7 @@ const OBJECT_PAGES = {
 };
 /** @type {Record<string, string>} The screen of an alert without a root, by the first part of its subject. */
 const SUBJECT_PAGES = {
-  room: "/ui/servers?tab=failures",
+  "failover-capacity": "/ui/servers?tab=failures",
   rules: "/ui/servers?tab=rules",
   lease: "/ui/servers",
   check: "/ui/servers",

@@ -7,7 +7,7 @@ import { Empty, ProblemBox, Time, useReading } from "./basics.js";
 import { Icon } from "./icon.js";
 import { Table } from "./table.js";
 
-const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
+const BAD = /(failed|lost|dead|blocked|duplicate-found|error)$/;
 
 /** @param {API.Event} event */
 const isBad = (event) => BAD.test(event.kind) || (event.code === "machine-has-status" && event.arguments?.status === "Error");

@@ -72,7 +72,7 @@ export function Exports({ view, machine }) {
   /** @param {number} id */
   const cancel = (id) => attempt("cancel-task", [`“Export ${view.tasks.get(id)?.target}”`], () => request("DELETE", `/tasks/${part(id)}`));
   /** @param {API.Volume} file */
-  const taskOf = (file) => (file.status === "making" ? view.tasks.get(file.export?.task ?? 0) : undefined);
+  const taskOf = (file) => (file.status === "creating" ? view.tasks.get(file.export?.task ?? 0) : undefined);
   /** @param {API.Volume} file */
   const progress = (file) => {
     const task = taskOf(file);

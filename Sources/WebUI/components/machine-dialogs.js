@@ -49,7 +49,7 @@ const UNASKED = ["start", "resume", "unpause", "pause", "suspend", "reset-status
  * @param {{ machine: API.Machine, onClose: () => void }} props
  */
 export function ReasonDialog({ machine, onClose }) {
-  const [actions] = useState(() => [...UNASKED.filter((action) => allows(machine, action)), machine.locked ? "unlock" : "lock"]);
+  const [actions] = useState(() => [...UNASKED.filter((action) => allows(machine, action)), machine.isLocked ? "unlock" : "lock"]);
   const run = async (/** @type {string} */ action) => {
     if (action.endsWith("lock")) setLock(machine, action === "lock");
     else act(machine, /** @type {MachineAction} */ (action));

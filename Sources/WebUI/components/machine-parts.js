@@ -32,7 +32,7 @@ export function MachineStatus({ machine }) {
   if (asked?.isWaiting) return html`<${Status} status=${{ word: `${asked.word} requested`, symbol: "busy", tone: "busy" }} />`;
   return html`
     <${Status} status=${machineStatus(machine)} />
-    ${machine.locked && html`
+    ${machine.isLocked && html`
       <span class="locked" title="Locked">
         <${Icon} name="lock" size=${14} />
         <span class="hidden">Locked</span>

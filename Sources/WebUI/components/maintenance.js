@@ -97,7 +97,7 @@ export function RebootDialog({ name, onClose }) {
       action="reboot-servers"
       names=${[name ?? ""]}
       title=${name ? `Reboot server ${name}?` : "Reboot one server after the other?"}
-      isDisabled=${!plan || plan.obstacles.length > 0}
+      isDisabled=${!plan || plan.blockedReasons.length > 0}
       onClose=${onClose}
       onSubmit=${() => request("POST", "/pool/reboot", { body: { servers: servers.map((entry) => entry.server), shutDown } })}>
       ${!name && html`
@@ -115,7 +115,7 @@ export function RebootDialog({ name, onClose }) {
           ${staying.length > 0 && html`<${Staying} machines=${staying} />`}
         </div>
       `)}
-      ${(plan?.obstacles ?? []).map((obstacle) => html`
+      ${(plan?.blockedReasons ?? []).map((obstacle) => html`
         <div class="advice" key=${obstacle.text}>
           <${Icon} name="error" />
           <div>${obstacle.text}</div>

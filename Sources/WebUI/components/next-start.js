@@ -49,7 +49,7 @@ export function NextStartNotice({ machine, detail, canAct }) {
   const lines = present && detail.nextStart && facts(detail.nextStart)
     .map(([word, value], index) => value !== present[index][1] && `${word}: ${present[index][1]} → ${value}`)
     .filter(Boolean);
-  const obstacle = detail?.nextStart?.obstacle;
+  const obstacle = detail?.nextStart?.blockedReason;
   const send = () => request("PATCH", `/vms/${part(machine.name)}`, { body: { discardNextStart: true } });
   return html`
     <div class="advice next-start" role="status">

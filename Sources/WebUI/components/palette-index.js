@@ -84,12 +84,12 @@ export const SOURCES = [
       { title: "Attach a disk", button: "Attach", card: "Disks", page: "?tab=devices" },
       { title: "Attach a network interface", button: "Attach", card: "Network", page: "?tab=devices" },
       { button: "Add a CD drive", page: "?tab=devices" },
-      { button: "Open a port", also: "firewall", page: "?tab=devices", when: (machine) => !machine.locked },
+      { button: "Open a port", also: "firewall", page: "?tab=devices", when: (machine) => !machine.isLocked },
       { menu: "Clone" },
       { menu: "Export", when: (machine) => machine.requirements.diskPaths.length },
       { menu: "Create template", when: (machine) => machine.status === "PoweredOff" && machine.requirements.diskPaths.length },
-      { menu: "Lock", isImmediate: true, when: (machine) => !machine.locked },
-      { menu: "Unlock", isImmediate: true, when: (machine) => machine.locked },
+      { menu: "Lock", isImmediate: true, when: (machine) => !machine.isLocked },
+      { menu: "Unlock", isImmediate: true, when: (machine) => machine.isLocked },
       { menu: "Delete", when: (machine) => machine.operations.includes("delete") },
       { title: "Devices", also: "cloud-init eject insert detach", page: "?tab=devices", role: "viewer" },
       ...["Backups", "Snapshots", "Placement", "History", "Configuration"].map((title) => (
@@ -157,7 +157,7 @@ export const SOURCES = [
     noun: "Backup plan", icon: "clock", screen: "backups", writer: "administrator", page: rowIn("backups?tab=plans"),
     commands: [
       { menu: "Run now", isImmediate: true }, { menu: "Change", also: "retention schedule" }, { menu: "Delete" },
-      { menu: "Disable", when: ({ isOn }) => isOn }, { menu: "Enable", isImmediate: true, when: ({ isOn }) => !isOn },
+      { menu: "Disable", when: ({ isEnabled }) => isEnabled }, { menu: "Enable", isImmediate: true, when: ({ isEnabled }) => !isEnabled },
     ],
   }),
   source({

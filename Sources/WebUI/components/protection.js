@@ -70,12 +70,12 @@ function AvailabilityDialog({ settings, onClose }) {
     const slots = form.get("slots").trim();
     // The pool would choose its place again for `auto`, so an unchanged value is not sent.
     const changedSlots = slots === present?.slots ? undefined : slots;
-    const highAvailability = { isOn: form.has("on"), leaseSeconds: Number(form.get("lease")), slots: changedSlots };
+    const highAvailability = { isEnabled: form.has("on"), leaseSeconds: Number(form.get("lease")), slots: changedSlots };
     return request("PATCH", "/pool/settings", { body: { highAvailability }, match: `"${settings.changedAt}"` });
   };
   return html`
     <${FormDialog} title="High availability" action="Save" onClose=${onClose} onSubmit=${submit}>
-      <${Check} name="on" label="Start the machines of a failed server elsewhere" checked=${present?.isOn} />
+      <${Check} name="on" label="Start the machines of a failed server elsewhere" checked=${present?.isEnabled} />
       <${Field}
         label="Lease time in seconds"
         name="lease"

@@ -77,7 +77,7 @@ function changeOf({ action: name = "", target }, view) {
     dismiss(machine);
     throw problem;
   };
-  if (name === "vm-unlock") return machine.locked ? { action: "unlock", run: () => setLock(machine, false).then(report) } : undefined;
+  if (name === "vm-unlock") return machine.isLocked ? { action: "unlock", run: () => setLock(machine, false).then(report) } : undefined;
   const action = MACHINE_ACTIONS.get(name);
   return action && allows(machine, action) ? { action, run: (body) => act(machine, action, body).then(report) } : undefined;
 }

@@ -119,8 +119,8 @@ export function AddRepositoryDialog({ view, onNotes, onClose }) {
   const address = place.trim().startsWith(scheme) ? place.trim() : scheme + place.trim().replace(":/", "/");
   const servers = view.list("servers");
   const submit = async (/** @type {Form} */ form) => {
-    /** @type {{ caveats?: { cause: string, remedy?: API.Remedy }[] }} */
-    const { caveats = [] } = await request("POST", "/repositories", {
+    /** @type {{ warnings?: { cause: string, remedy?: API.Remedy }[] }} */
+    const { warnings = [] } = await request("POST", "/repositories", {
       body: {
         name: form.get("name"),
         path: kind === "path" ? address : form.get("path") || undefined,
@@ -130,7 +130,7 @@ export function AddRepositoryDialog({ view, onNotes, onClose }) {
         takeOver: form.has("takeOver"),
       },
     });
-    onNotes(caveats.map(({ cause, remedy }) => `${form.get("name")}: ${withRemedy(cause, remedy)}`));
+    onNotes(warnings.map(({ cause, remedy }) => `${form.get("name")}: ${withRemedy(cause, remedy)}`));
   };
   return html`
     <${FormDialog} title="Add a repository" action="Add" onClose=${onClose} onSubmit=${submit}>

@@ -15,21 +15,21 @@ const WAY_LOOKS = {
   failed: { word: "Failed", symbol: "error", tone: "bad" },
   sent: { word: "Sent", symbol: "done", tone: "good" },
 };
-const WAYS = { mail: "Mail", webhook: "Webhook" };
+const CHANNELS = { mail: "Mail", webhook: "Webhook" };
 /** @type {Column<API.ExposedSecret>[]} */
 const SECRET_COLUMNS = [{ title: "Secret", value: ({ message }) => message, note: ({ remedy }) => remedy?.text }];
 
-/** @param {{ ways: API.AlertWay[], server?: string }} props */
-function WayList({ ways, server }) {
-  /** @type {Column<API.AlertWay>[]} */
+/** @param {{ channels: API.AlertChannel[], server?: string }} props */
+function ChannelList({ channels, server }) {
+  /** @type {Column<API.AlertChannel>[]} */
   const columns = [
-    { id: "name", title: "Channel", value: ({ way }) => WAYS[way] },
+    { id: "name", title: "Channel", value: ({ channel }) => CHANNELS[channel] },
     {
       title: "Status", status: ({ cause }) => WAY_LOOKS[cause ? "failed" : "sent"],
       note: ({ cause, remedy }) => (cause ? withRemedy(cause, remedy) : `Server ${server} has sent a test message.`),
     },
   ];
-  return html`<div aria-live="polite"><${Table} label="Deliveries" items=${ways} columns=${columns} keyOf=${({ way }) => way} /></div>`;
+  return html`<div aria-live="polite"><${Table} label="Deliveries" items=${channels} columns=${columns} keyOf=${({ channel }) => channel} /></div>`;
 }
 
 /** @param {{ settings: API.AlertSettings, onClose: () => void }} props */
@@ -109,8 +109,8 @@ function SecretsCard({ view }) {
   `;
 }
 
-/** @param {{ ways: API.AlertWay[], view: PoolView }} props */
-function DeliveryCard({ ways, view }) {
+/** @param {{ channels: API.AlertChannel[], view: PoolView }} props */
+function DeliveryCard({ channels, view }) {
   const isAdministrator = mayAct(useSession(), "administrator");
   const [isChanging, setIsChanging] = useState(false);
   const [test, setTest] = useState(/** @type {{ isBusy?: boolean, result?: API.AlertTest, problem?: Problem }} */ ({}));
@@ -119,7 +119,7 @@ function DeliveryCard({ ways, view }) {
     "alert settings",
     view.index,
   );
-  const tryWays = () => {
+  const tryChannels = () => {
     setTest({ isBusy: true });
     request("POST", "/alerts/test").then((result) => setTest({ result }), (problem) => setTest({ problem }));
   };
@@ -133,14 +133,14 @@ function DeliveryCard({ ways, view }) {
       actions=${
         settings && html`
           <div class="alert-actions">
-            ${ways.length > 0 && html`<${Button} kind="small" disabled=${test.isBusy} onClick=${tryWays}>${test.isBusy ? "Sending …" : "Send a test"}<//>`}
+            ${channels.length > 0 && html`<${Button} kind="small" disabled=${test.isBusy} onClick=${tryChannels}>${test.isBusy ? "Sending …" : "Send a test"}<//>`}
             ${!view.blockedReason && html`<${Button} kind="small" onClick=${change}>Change<//>`}
           </div>
         `
       }>
       <${ProblemBox} problem=${test.problem} />
       <p>
-        ${ways.length ? `The pool sends alerts by ${ways.map(({ way }) => way).join(" and ")}.` : "The pool sends its alerts nowhere. An administrator can change that."}
+        ${channels.length ? `The pool sends alerts by ${channels.map(({ channel }) => channel).join(" and ")}.` : "The pool sends its alerts nowhere. An administrator can change that."}
       </p>
       ${settings && html`
         <${Facts}
@@ -153,7 +153,7 @@ function DeliveryCard({ ways, view }) {
           ]}
         />
       `}
-      <${WayList} ways=${test.result?.ways ?? ways.filter((way) => way.cause)} server=${test.result?.server} />
+      <${ChannelList} channels=${test.result?.channels ?? channels.filter((channel) => channel.cause)} server=${test.result?.server} />
       ${isChanging && html`<${DeliveryDialog} settings=${settings} onClose=${() => setIsChanging(false)} />`}
     <//>
   `;
@@ -179,7 +179,7 @@ export function AlertsScreen() {
         `)}
         ${troubles.some((alert) => alert.subject === "secrets") && html`<${SecretsCard} view=${view} />`}
         ${group("Advice", advice)}
-        ${seesWholePool && html`<${DeliveryCard} ways=${value.ways} view=${view} />`}
+        ${seesWholePool && html`<${DeliveryCard} channels=${value.channels} view=${view} />`}
         ${group("Resolved", resolved)}
       </div>
     `}

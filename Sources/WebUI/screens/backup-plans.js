@@ -17,8 +17,8 @@ const HOURS = [24, 12, 8, 6, 4, 3, 2, 1].map((hours) => [String(hours), hours ==
 const capital = (word) => word[0].toUpperCase() + word.slice(1);
 
 /** @param {API.BackupPlan} plan */
-function selection({ all, tags, groups, vms }) {
-  const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, vms.join(", ")].filter(Boolean);
+function selection({ all, tags, groups, machines }) {
+  const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, machines.join(", ")].filter(Boolean);
   return all ? "All machines" : lists.join("; ") || "No selection";
 }
 
@@ -29,7 +29,7 @@ function PlanDialog({ plan, targets, onClose }) {
   const keep = plan?.keep ?? { daily: 7, weekly: 4 };
   const submit = (/** @type {Form} */ form) => {
     // An empty field must not select all machines by mistake, so that has a choice of its own.
-    const [tags, vms, groups] = ["tags", "vms", "groups"].map((name) => listOf(form.get(name)));
+    const [tags, machines, groups] = ["tags", "machines", "groups"].map((name) => listOf(form.get(name)));
     const isSameRetention = plan && COUNTS.every((kind) => Number(form.get(kind)) === keep[kind]);
     const body = {
       all: ifChanged(isForAll, plan?.all),
@@ -47,10 +47,10 @@ function PlanDialog({ plan, targets, onClose }) {
       testTimeoutSeconds: ifChanged(Number(form.get("seconds")) || undefined, plan?.testTimeoutSeconds),
       alertAfterHours: ifChanged(Number(form.get("alert")), plan?.alertAfterHours),
     };
-    if (!plan) return request("POST", "/backup-plans", { body: { ...body, tags, vms, groups, name: form.get("name").trim() } });
+    if (!plan) return request("POST", "/backup-plans", { body: { ...body, tags, machines, groups, name: form.get("name").trim() } });
     const names = {
-      addVMs: without(vms, plan.vms),
-      removeVMs: without(plan.vms, vms),
+      addMachines: without(machines, plan.machines),
+      removeMachines: without(plan.machines, machines),
       addGroups: without(groups, plan.groups),
       removeGroups: without(plan.groups, groups),
     };
@@ -64,7 +64,7 @@ function PlanDialog({ plan, targets, onClose }) {
       ${!isForAll && html`
         <${Field} label="Tags" name="tags" value=${plan?.tags.join(", ") ?? ""} placeholder="env=prod" help="The plan has each machine with one of these tags." />
         <${Field} label="Groups" name="groups" value=${plan?.groups.join(", ") ?? ""} placeholder="shop" help="It also has each machine of these groups." />
-        <${Field} label="Single machines" name="vms" value=${plan?.vms.join(", ") ?? ""} placeholder="db01, db02" />
+        <${Field} label="Single machines" name="machines" value=${plan?.machines.join(", ") ?? ""} placeholder="db01, db02" />
       `}
       <fieldset class="boxes">
         <legend>Targets</legend>
@@ -120,11 +120,11 @@ const COLUMNS = [
   },
   {
     title: "Status", note: ({ due }) => due > 0 && `${count(due, "backup")} to go`,
-    status: ({ isOn }) => (isOn ? { word: "Enabled", symbol: "done", tone: "good" } : { word: "Disabled", symbol: "off", tone: "quiet" }),
+    status: ({ isEnabled }) => (isEnabled ? { word: "Enabled", symbol: "done", tone: "good" } : { word: "Disabled", symbol: "off", tone: "quiet" }),
   },
   {
     title: "Machines", value: selection,
-    note: ({ machines, targets }) => `${count(machines, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
+    note: ({ machineCount, targets }) => `${count(machineCount, "machine")}${targets ? `, to ${targets.join(" and ")}` : ""}`,
   },
   {
     title: "Schedule", note: ({ days }) => days.length < 7 && days.map(capital).join(", "),
@@ -147,11 +147,11 @@ export function Plans({ view, isAdministrator, canAct }) {
   /** @param {API.BackupPlan} plan @returns {MenuItems} */
   const menu = (plan) => {
     const path = /** @type {const} */ (`/backup-plans/${part(plan.name)}`);
-    const turn = () => request("PATCH", path, { body: { isOn: !plan.isOn } });
+    const turn = () => request("PATCH", path, { body: { isEnabled: !plan.isEnabled } });
     return [
       ["Run now", "running", () => run(request("POST", `${path}/run`))],
       ["Change", "edit", () => setDialog({ plan })],
-      plan.isOn ? menuItem("turn-off-plan", () => attempt("turn-off-plan", [plan.name], turn)) : ["Enable", "done", () => run(turn())],
+      plan.isEnabled ? menuItem("turn-off-plan", () => attempt("turn-off-plan", [plan.name], turn)) : ["Enable", "done", () => run(turn())],
       menuItem("delete-plan", () => attempt("delete-plan", [plan.name], () => request("DELETE", path))),
     ];
   };

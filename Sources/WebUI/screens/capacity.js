@@ -12,7 +12,7 @@ import { Table } from "../components/table.js";
  * @param {PoolView} view
  */
 export const useRoom = (view) =>
-  useReading(async (signal) => (view.isPast ? null : get("/pool/room", { consistency: "stale" }, signal)), view.isPast, view.index);
+  useReading(async (signal) => (view.isPast ? null : get("/pool/failover-capacity", { consistency: "stale" }, signal)), view.isPast, view.index);
 
 /** @param {boolean} isGood @param {string} word */
 const verdict = (isGood, word) => (isGood ? { symbol: "done", tone: "good", word } : { symbol: "error", tone: "warn", word });
@@ -96,17 +96,17 @@ function CapacitySettings({ view }) {
   `;
 }
 
-/** @type {Column<Answer<"GET", "/pool/room">["servers"][number]>[]} */
+/** @type {Column<Answer<"GET", "/pool/failover-capacity">["servers"][number]>[]} */
 const FAILURE_COLUMNS = [
   { id: "name", title: "If this server fails", value: ({ name }) => name, link: ({ name }) => `/ui/servers/${part(name)}` },
   { title: "Majority", status: ({ isNeededForMajority: isLost }) => verdict(!isLost, isLost ? "Majority is lost" : "Majority remains") },
   {
     title: "Protected machines",
-    status: ({ hasRoom, protectedCount, misfitCount }) =>
+    status: ({ hasCapacity, protectedCount, unplaceableCount }) =>
       verdict(
-        hasRoom, hasRoom ? `Room for ${count(protectedCount, "machine")}` : `No room for ${misfitCount ? digits(misfitCount) : "others"}`,
+        hasCapacity, hasCapacity ? `Room for ${count(protectedCount, "machine")}` : `No room for ${unplaceableCount ? digits(unplaceableCount) : "others"}`,
       ),
-    note: ({ misfits }) => misfits.map(({ name, memoryMiB, cause }) => html`
+    note: ({ unplaceable }) => unplaceable.map(({ name, memoryMiB, cause }) => html`
       <a href=${`/ui/vms/${part(name)}`}>${name}</a> (${size(memoryMiB)}): ${cause}
     `),
   },
@@ -134,7 +134,7 @@ export function Failures({ view }) {
 
 /** @type {Column<Answer<"GET", "/pool/balance">["moves"][number]>[]} */
 const MOVE_COLUMNS = [
-  { id: "name", title: "Machine", value: ({ machine }) => machine, link: ({ machine }) => `/ui/vms/${part(machine)}` },
+  { id: "name", title: "Machine", value: ({ vm }) => vm, link: ({ vm }) => `/ui/vms/${part(vm)}` },
   { title: "From", value: ({ source }) => source },
   { title: "To", value: ({ target }) => target },
   { title: "Memory", kind: "number", value: ({ memoryMiB }) => memoryMiB, format: size },
@@ -179,8 +179,8 @@ export function Balance({ view, canAct }) {
           empty="No migration is worthwhile now. Locked machines, and those that migrated in the last hour, stay where they are."
         />
         ${plan.missing && html`<p class="note">${`No measurements from ${plan.missing.join(", ")}. Reservations count instead.`}</p>`}
-        ${plan.restsBecause && view.pool?.settings.capacity?.isBalanceAutomatic && html`
-          <p class="note">${`The automatic balance rests. ${plan.restsBecause}`}</p>
+        ${plan.blockedReason && view.pool?.settings.capacity?.isBalanceAutomatic && html`
+          <p class="note">${`The automatic balance rests. ${plan.blockedReason}`}</p>
         `}
       <//>
       <${Card} title="Load">

@@ -133,7 +133,7 @@ function Form({ machine, tags, view }) {
   const isEmpty = !plan.now.length && !plan.later.length;
   return html`
     <form class="machine-form" ref=${form} onSubmit=${submit}>
-      <${Notes} notes=${machine.locked && ["The machine is locked, so the pool refuses most changes. Unlock it on its page."]} />
+      <${Notes} notes=${machine.isLocked && ["The machine is locked, so the pool refuses most changes. Unlock it on its page."]} />
       <${NextStartNotice} machine=${machine} detail=${machine} />
       <div class="columns">
         <div>

@@ -81,7 +81,7 @@ function SettingsDialog({ machine, settings: present, onClose }) {
 /** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
 export function CloudInit({ machine, detail: { cloudInit: settings }, canAct }) {
   const [isChanging, setIsChanging] = useState(false);
-  const canChange = canAct && !machine.locked;
+  const canChange = canAct && !machine.isLocked;
   // The settings are a disk of the guest, which cannot come or go while it runs.
   const isOff = machine.status === "PoweredOff";
   const send = () => change(machine, "Remove", () => request("DELETE", `/vms/${part(machine.name)}/cloud-init`));

@@ -17,7 +17,7 @@ import { isPlaced } from "./edit-requests.js";
 function Text({ machine, detail, canAct }) {
   const [text, setText] = useState(/** @type {{ text: string, version?: string, former: string } | null} */ (null));
   const [problem, setProblem] = useState(/** @type {Problem | null} */ (null));
-  const canEdit = canAct && !machine.locked;
+  const canEdit = canAct && !machine.isLocked;
   const isOn = isPlaced(machine);
   const present = detail && { text: (detail.nextStart ?? detail).configuration ?? "", version: detail.configurationVersion };
   const isChanged = text && text.text !== text.former;
@@ -105,7 +105,7 @@ function Text({ machine, detail, canAct }) {
   `;
 }
 
-/** @param {API.MigrationReach} reach */
+/** @param {API.MigrationTargets} reach */
 const reachWords = ({ server, targets }) =>
   `From ${server}, it ${targets.length ? `can migrate only to ${targets.join(", ")}` : "cannot migrate"}.`;
 
@@ -127,7 +127,7 @@ export function Configuration({ machine, detail, canAct }) {
             ["CPU features", detail?.cpu && CPU_MODES[detail.cpu]],
             ["Hidden features", detail?.hiddenFeatures?.join(", ")],
             ["Cannot migrate to", detail?.processorGaps?.map(({ server }) => server).join(", ")],
-            ["After its next start", detail?.hostReach?.map(reachWords).join(" ") || undefined],
+            ["After its next start", detail?.migrationTargets?.map(reachWords).join(" ") || undefined],
             ["Operating system", detail?.os && SYSTEMS[detail.os]],
             ["Firmware", detail?.firmware && FIRMWARES[detail.firmware]],
             ["Boot order", bootWords(detail?.bootOrder)],

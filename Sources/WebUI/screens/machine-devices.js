@@ -93,7 +93,7 @@ async function makeDisk(form) {
   const name = form.get("name");
   const body = { name, sizeMiB: Number(form.get("size")), ...ownerWish(form) };
   let volume = await request("POST", "/volumes", { body });
-  while (volume.status === "making") {
+  while (volume.status === "creating") {
     await new Promise((end) => setTimeout(end, 300));
     volume = await get(`/volumes/${part(name)}`);
   }

@@ -187,7 +187,7 @@ export function Interfaces({ machine, detail, canAct }) {
         columns=${COLUMNS}
         empty="No network"
         actions=${({ entry, position }) => html`
-          ${canAct && !machine.locked && entry.filter && html`
+          ${canAct && !machine.isLocked && entry.filter && html`
             <${IconButton}
               icon="edit"
               label=${`Change interface ${position}`}
@@ -217,7 +217,7 @@ const RULE_COLUMNS = [
 /** @param {{ machine: API.Machine, detail: API.Machine, canAct: boolean }} props */
 export function Firewall({ machine, detail: { firewall = [], interfaces = [] }, canAct }) {
   const [isAdding, setIsAdding] = useState(false);
-  const canChange = canAct && !machine.locked;
+  const canChange = canAct && !machine.isLocked;
   const send = (/** @type {API.ChangeFirewall} */ body) =>
     change(machine, "Change", () => request("PATCH", `/vms/${part(machine.name)}/firewall`, { body }));
   const networks = [...new Map(interfaces.map(({ bridge, networkFirewall = [] }) => [bridge, networkFirewall]))];

@@ -240,8 +240,8 @@ function MachinePage({ name }) {
   const menu = MENU
     .filter((action) => action !== main && allows(machine, action) && !isOff)
     .map((action) => menuItem(action, () => run(action)));
-  const locking = machine.locked ? "unlock" : "lock";
-  const lock = () => setLock(machine, !machine.locked);
+  const locking = machine.isLocked ? "unlock" : "lock";
+  const lock = () => setLock(machine, !machine.isLocked);
   if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
   if (!isOff) menu.push(["Act with a reason", "history", () => setDialog("reason")]);
   if (session.features.includes("storage") && !isOff) menu.push(["Clone", "copy", () => setDialog("clone")]);

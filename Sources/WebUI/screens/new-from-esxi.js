@@ -19,7 +19,7 @@ const wishOf = (esxi, name, values) => ({ esxi, body: { ...packageWish(values), 
 function Machine({ esxi, name, values, change }) {
   const wish = wishOf(esxi, name, values);
   const { value: machine, problem } = useReading((signal) => tryImport(wish, signal), name, JSON.stringify(wish.body));
-  const obstacles = machine?.obstacles.map(({ text }) => text).join(" ");
+  const obstacles = machine?.blockedReasons.map(({ text }) => text).join(" ");
   return html`
     <div class="fields" role="group" aria-label=${name}>
       <${Check}

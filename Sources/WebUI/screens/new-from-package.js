@@ -241,7 +241,7 @@ export function PackageSource({ view, name }) {
   const task = [...view.tasks.values()].find(({ target, status }) => target === name && status === "failed");
   return html`
     <${Card} title=${name}>
-      ${file?.status === "making" ? html`<${Uploads} volume=${name}><p role="status">The pool is reading the file.</p><//>` : html`
+      ${file?.status === "creating" ? html`<${Uploads} volume=${name}><p role="status">The pool is reading the file.</p><//>` : html`
         <p role="alert">${file?.cause ?? (task ? withRemedy(task.cause, task.remedy) : "The file is no longer in the pool.")}</p>
         <footer>${file ? discard : html`<${Button} onClick=${leave}>Choose another file<//>`}</footer>
       `}

@@ -299,7 +299,7 @@ function Form({ view, ways }) {
                   </p>
                 `}
               </div>
-              <${Notes} notes=${trial.isShown && !state.problem && trial.machine?.obstacles.map(({ text }) => text)} />
+              <${Notes} notes=${trial.isShown && !state.problem && trial.machine?.blockedReasons.map(({ text }) => text)} />
               <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
               <${ProblemBox} problem=${!state.problem && trial.problem} />
               <footer>

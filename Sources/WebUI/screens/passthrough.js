@@ -73,8 +73,8 @@ const SERVER_COLUMNS = [
   { id: "name", title: "Address", value: ({ address }) => address, note: ({ bus }) => bus.toUpperCase() },
   { title: "Device", value: ({ label }) => label, note: ({ product }) => product },
   {
-    title: "Status", status: ({ vm, obstacle }) => LOOKS[vm ? "in-use" : obstacle ? "unavailable" : "free"],
-    note: ({ vm, reason }) => vm ?? reason,
+    title: "Status", status: ({ vm, blockedCode }) => LOOKS[vm ? "in-use" : blockedCode ? "unavailable" : "free"],
+    note: ({ vm, blockedReason }) => vm ?? blockedReason,
   },
   { title: "Name in the pool", value: ({ name }) => name },
 ];
@@ -96,7 +96,7 @@ export function ServerDevices({ server, view }) {
           items=${value.devices}
           columns=${SERVER_COLUMNS}
           keyOf=${({ address }) => address}
-          actions=${(found) => canName && !found.obstacle && !found.vm && html`
+          actions=${(found) => canName && !found.blockedCode && !found.vm && html`
             <${IconButton} icon="plus" label=${`Name ${found.address}`} onClick=${() => setNamed(found)} />
           `}
           empty="The server has reported no PCI or USB device."
@@ -131,8 +131,8 @@ function ChangeDialog({ device, onClose }) {
 }
 
 /** @param {API.DeviceLocation} location */
-const describe = ({ server, bus, address, status, vm, reason }) =>
-  `${server}, ${bus.toUpperCase()} ${address}: ${vm ? `In use by ${vm}` : (reason ?? LOOKS[status].word)}`;
+const describe = ({ server, bus, address, status, vm, blockedReason }) =>
+  `${server}, ${bus.toUpperCase()} ${address}: ${vm ? `In use by ${vm}` : (blockedReason ?? LOOKS[status].word)}`;
 
 /** @type {Column<API.PoolDevice>[]} */
 const COLUMNS = [

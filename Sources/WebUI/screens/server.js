@@ -246,7 +246,7 @@ export function ServerScreen({ name }) {
           ["Network", isLost(server) ? undefined : bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
           ["Lease", leaseNote(server.lease)],
           ["Reboot", rebootNote(server)],
-          ["Unmanaged domains", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
+          ["Unmanaged domains", server.unmanagedDomains?.map((domain) => domain.vm).join(", ")],
         ]}
       />
     </section>

@@ -38,7 +38,7 @@ const takesMovedImages = ({ kind }) => kind === "san" || kind === "ceph";
 async function moveWhenReady({ id, task = 0 }, repository) {
   await new Promise((end) => {
     const stop = now.subscribe(() => {
-      if (!now.tasks.get(task)?.endedAt || now.volumes.get(id)?.status === "making") return;
+      if (!now.tasks.get(task)?.endedAt || now.volumes.get(id)?.status === "creating") return;
       stop();
       end(undefined);
     });
@@ -123,7 +123,7 @@ const isDeletable = (volume) =>
  * @param {{ volume: API.Volume, onClose: () => void }} props
  */
 function DeleteDialog({ volume, onClose }) {
-  const isComplete = volume.status !== "making";
+  const isComplete = volume.status !== "creating";
   return html`
     <${Confirmation}
       action="delete-volume"

@@ -59,15 +59,15 @@ struct StorageClientTests {
     func continuesUpload() async throws {
         let request = CreateVolumeRequest(name: "debian", kind: "iso", upload: UploadRequest(bytes: 5))
         let taken = try Self.taken()
-        let making = try Self.volume("debian", kind: "iso", status: "making")
+        let making = try Self.volume("debian", kind: "iso", status: "creating")
         let failed = try Self.volume("debian", kind: "iso", status: "failed")
-        let foreign = try Self.volume("debian", kind: "disk", status: "making")
+        let foreign = try Self.volume("debian", kind: "disk", status: "creating")
 
         try await withClient { request, _ in
             request.method == .POST ? taken : .answer(status: 200, body: making)
         } claim: { client, _ in
             let begun = try await client.beginVolume(request, acceptsComplete: true)
-            #expect(begun.status == "making")
+            #expect(begun.status == "creating")
         }
         try await withClient { request, count in
             switch request.method {
@@ -77,7 +77,7 @@ struct StorageClientTests {
             }
         } claim: { client, server in
             let begun = try await client.beginVolume(request, acceptsComplete: true)
-            #expect(begun.status == "making")
+            #expect(begun.status == "creating")
             #expect(server.heard.map(\.method) == [.POST, .GET, .DELETE, .POST])
         }
         // Nobody knows whether the present volume is a download from the same address.

@@ -34,7 +34,7 @@ struct StorageTextTests {
     @Test("the message about an unfinished disk is a correct sentence")
     func confirmsUnfinishedDisk() {
         var disk = Self.volume("data")
-        disk.status = "making"
+        disk.status = "creating"
         #expect(VolumeText.sentence(of: disk).hasPrefix("Disk \"data\" is being created ("))
         disk.status = "resizing"
         #expect(VolumeText.sentence(of: disk).hasPrefix("Disk \"data\" is being resized ("))
@@ -79,7 +79,7 @@ struct StorageTextTests {
         let files = [("disks/data.img", "data"), ("disks/old.img", nil)].map { file, volume in
             StoredFileDocument(file: file, bytes: 5_000_000_000, allocatedBytes: 4_096, changedAt: time, volume: volume)
         }
-        let volumes = [Self.volume("data"), Self.volume("lost"), Self.volume("new", status: "making")]
+        let volumes = [Self.volume("data"), Self.volume("lost"), Self.volume("new", status: "creating")]
 
         let found = StorageCheckDocument.Repository("OVS", files: files, volumes: volumes, keepsAll: false)
         let all = StorageCheckDocument.Repository("OVS", files: files, volumes: volumes, keepsAll: true)

@@ -26,7 +26,7 @@ struct VolumeUploadTests {
             let digest = SHA256Digest(of: Array(content.utf8)).hexadecimal
             return VolumeDocument(
                 name: "debian", id: 7, kind: "iso", repository: "OVS", path: "/OVS/iso/debian.iso", sizeMiB: 1,
-                status: isComplete ? "ready" : "making", task: isComplete ? nil : 7,
+                status: isComplete ? "ready" : "creating", task: isComplete ? nil : 7,
                 uploadTo: isComplete ? nil : "https://\(address)/v1/uploads/7", sha256: isComplete ? digest : announced)
         }
 

@@ -44,7 +44,7 @@ struct AlertTests {
 
         #expect(list.alerts.map(\.subject) == ["b", "a"] && all.alerts.map(\.subject) == ["b", "a", "c"])
         #expect(list.alerts.allSatisfy { $0.unsent == ["webhook"] && $0.remedy?.target == "beta" })
-        #expect(list.ways.map(\.code) == [nil, "alert-send-busy"])
+        #expect(list.channels.map(\.code) == [nil, "alert-send-busy"])
         #expect(try await scene.send("GET", "/v1/pool").document(PoolDocument.self).openAlerts == 2)
         #expect(try await scene.send("GET", "/metrics").text.contains("ovm_alerts_open{severity=\"critical\"} 1\n"))
         #expect(try await scene.send("GET", "/v1/alerts", as: "ulla").document(AlertListDocument.self).alerts.isEmpty)

@@ -190,19 +190,19 @@ struct BackupRouteTests {
     func namesMachines() async throws {
         let scene = try await scene()
         let group = try #require(await scene.gateway.state.groups.values.first).name.text
-        let body = #"{"name": "p", "tags": [], "vms": ["secret"], "groups": ["\#(group)"]}"#
+        let body = #"{"name": "p", "tags": [], "machines": ["secret"], "groups": ["\#(group)"]}"#
 
         let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans", body).document()
         let shown = try await scene.send("GET", "/v1/backup-plans", as: "ulla").text
         let single: BackupPlanDocument = try await scene.send("GET", "/v1/backup-plans/p", as: "ulla").document()
         #expect(single.name == "p" && single.vms.isEmpty && single.targets == nil)
         #expect(try await scene.send("GET", "/v1/backup-plans/q").status == 404)
-        let kept = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeVMs": ["web01"]}"#)
-        _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeVMs": ["secret"], "removeGroups": ["\#(group)"]}"#)
+        let kept = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeMachines": ["web01"]}"#)
+        _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeMachines": ["secret"], "removeGroups": ["\#(group)"]}"#)
         let run = try await scene.send("POST", "/v1/backup-plans/p/run")
 
-        #expect(plan.machines == 2 && !plan.all && !shown.contains("secret"))
-        #expect(plan.vms == ["secret"] && plan.groups == [group])
+        #expect(plan.machineCount == 2 && !plan.all && !shown.contains("secret"))
+        #expect(plan.machines == ["secret"] && plan.groups == [group])
         #expect(kept.problem?.code == "backup-plan-keeps-machine" && run.problem?.code == "backup-plan-is-empty")
     }
 
@@ -222,7 +222,7 @@ struct BackupRouteTests {
         #expect(try await create("b", #""backupPlan": "p""#, as: "admin") == 201)
 
         let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans/p/run").document()
-        #expect(plan.machines == 2 && plan.vms == ["b"])
+        #expect(plan.machineCount == 2 && plan.machines == ["b"])
     }
 
     @Test("a change of a plan, a quota or a role keeps the change that came between its read and its write")
@@ -267,9 +267,9 @@ struct BackupRouteTests {
         let body = #"{"name": "p", "tags": ["env=prod"], "timeZone": "Europe/Berlin"}"#
         let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans", body).document()
 
-        #expect(plan.machines == 1 && plan.alertAfterHours == 36 && plan.nextRunAt?.description.hasSuffix("T01:00:00.000Z") == true)
+        #expect(plan.machineCount == 1 && plan.alertAfterHours == 36 && plan.nextRunAt?.description.hasSuffix("T01:00:00.000Z") == true)
         #expect(try await unplanned() == 1)
-        _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"isOn": false}"#)
+        _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"isEnabled": false}"#)
         #expect(try await unplanned() == 2)
     }
 }

@@ -15,11 +15,11 @@ struct LockRouteTests {
         let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self).elements
         let unlocked = try await scene.send("DELETE", "/v1/vms/web01/lock").document(MachineDocument.self)
 
-        #expect(locked.locked && locked.operations == ["start"])
+        #expect(locked.isLocked && locked.operations == ["start"])
         #expect(refused.status == 409 && refused.problem?.refusal == "machine-locked")
         #expect(refused.problem?.remedy?.action == "vm-unlock" && refused.problem?.remedy?.target == "web01", "\(refused.text)")
-        #expect(listed.map(\.locked) == [true])
-        #expect(!unlocked.locked)
+        #expect(listed.map(\.isLocked) == [true])
+        #expect(!unlocked.isLocked)
         #expect(try await scene.send("DELETE", "/v1/vms/web01").status == 200)
     }
 }

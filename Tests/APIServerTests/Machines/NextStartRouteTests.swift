@@ -128,7 +128,7 @@ struct NextStartRouteTests {
     func reviewsDevicesAgain(isOpened: Bool) async throws {
         try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS/data.img"]}"#).status == 200)
         try await saveDisk(as: isOpened ? "admin" : "ulla")
-        #expect(try await machine().nextStart?.obstacle == nil)
+        #expect(try await machine().nextStart?.blockedReason == nil)
         if isOpened {
             let text = #"name = 'other'\nmemory = 64\nbuilder = 'hvm'\ndisk = ['/OVS/data.img,raw,xvda,w']"#
             _ = try await scene.send("POST", "/v1/vms", #"{"configuration": "\#(text)", "preferredServers": ["alpha"]}"#)
@@ -139,7 +139,7 @@ struct NextStartRouteTests {
         try await end(by: "reboot")
 
         let after = try await machine()
-        #expect(after.nextStart?.obstacle != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
+        #expect(after.nextStart?.blockedReason != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
     }
 
     @Test("an administrator who saves one more device does not lend a user the right to a disk")
@@ -152,7 +152,7 @@ struct NextStartRouteTests {
         try await end(by: "reboot")
 
         let after = try await machine()
-        #expect(after.nextStart?.obstacle != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
+        #expect(after.nextStart?.blockedReason != nil && !after.requirements.diskPaths.contains("/OVS/data.img"))
     }
 
     @Test("the obstacle of a saved interface does not name the machine that has taken its address")
@@ -170,7 +170,7 @@ struct NextStartRouteTests {
     @Test("a reboot leaves the change saved if the server has no room")
     func needsRoom() async throws {
         try await change(#""memoryMiB": 6000, "atNextStart": true"#)
-        #expect(try await machine().nextStart?.obstacle != nil)
+        #expect(try await machine().nextStart?.blockedReason != nil)
         try await end(by: "reboot")
         try await observe(.running)
 
@@ -256,6 +256,6 @@ struct NextStartRouteTests {
 
         let after = try await machine()
         #expect(after.configuration?.contains("/bin/sh") == (role == "administrator"))
-        #expect((after.nextStart?.obstacle == nil) == (role == "administrator"))
+        #expect((after.nextStart?.blockedReason == nil) == (role == "administrator"))
     }
 }

@@ -28,9 +28,9 @@ struct UnmanagedDomainRouteTests {
         let other = try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self)
 
         #expect(machine.status == "PoweredOff")
-        #expect(machine.unmanagedDomains == [MachineCopyDocument(server: "beta", domain: 7)])
+        #expect(machine.unmanagedDomains == [UnmanagedDomainLocationDocument(server: "beta", domain: 7)])
         #expect(machine.operations == ["resize", "change-devices"])
-        #expect(server.unmanagedDomains == [UnmanagedDomainDocument(machine: "web01", domain: 7)])
+        #expect(server.unmanagedDomains == [UnmanagedDomainDocument(vm: "web01", domain: 7)])
         #expect(other.unmanagedDomains == nil)
     }
 
@@ -42,9 +42,9 @@ struct UnmanagedDomainRouteTests {
         let explanation = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
         #expect(start.status == 409)
-        #expect(start.problem?.refusal == "machine-seen-outside")
+        #expect(start.problem?.refusal == "machine-runs-unmanaged")
         #expect(start.problem?.detail.contains("beta") == true)
         #expect(explanation.chosen == nil)
-        #expect(explanation.servers.map(\.refusal?.type) == ["seen-outside", "seen-outside"])
+        #expect(explanation.servers.map(\.refusal?.type) == ["runs-unmanaged", "runs-unmanaged"])
     }
 }

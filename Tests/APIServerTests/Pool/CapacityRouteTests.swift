@@ -42,16 +42,16 @@ struct CapacityRouteTests {
     @Test("a start that takes the room away gives a warning, and a user does not see the machines of others")
     func warns() async throws {
         let scene = try await protectedScene()
-        let before = try await scene.send("GET", "/v1/pool/room").document(RoomDocument.self)
+        let before = try await scene.send("GET", "/v1/pool/failover-capacity").document(FailoverCapacityDocument.self)
 
         let start = try await scene.send("POST", "/v1/vms/web5/start")
 
-        let after = try await scene.send("GET", "/v1/pool/room", as: "vera").document(RoomDocument.self)
-        let ofUser = try await scene.send("GET", "/v1/pool/room", as: "ulla")
-        #expect(before.hasRoom && before.servers.map(\.protectedCount) == [0, 4])
-        #expect(try start.status == 202 && start.warningCodes() == [Message.roomWasTaken.code])
-        #expect(!after.mayFail && after.servers.map(\.misfitCount) == [0, 1])
-        #expect(try !ofUser.document(RoomDocument.self).hasRoom && !ofUser.text.contains("web"))
+        let after = try await scene.send("GET", "/v1/pool/failover-capacity", as: "vera").document(FailoverCapacityDocument.self)
+        let ofUser = try await scene.send("GET", "/v1/pool/failover-capacity", as: "ulla")
+        #expect(before.hasCapacity && before.servers.map(\.protectedCount) == [0, 4])
+        #expect(try start.status == 202 && start.warningCodes() == [Message.capacityWasTaken.code])
+        #expect(!after.mayFail && after.servers.map(\.unplaceableCount) == [0, 1])
+        #expect(try !ofUser.document(FailoverCapacityDocument.self).hasCapacity && !ofUser.text.contains("web"))
     }
 
     @Test("with the admission `refuse`, that start does not reach the log")
@@ -65,7 +65,7 @@ struct CapacityRouteTests {
         let start = try await scene.send("POST", "/v1/vms/web5/start")
 
         #expect(settings.capacity?.admission == "refuse" && settings.capacity?.isBalanceAutomatic == false)
-        #expect(start.status == 409 && start.problem?.code == Message.roomWouldBeTaken.code)
+        #expect(start.status == 409 && start.problem?.code == Message.capacityWouldBeTaken.code)
         #expect(await scene.gateway.state.appliedIndex == index)
     }
 

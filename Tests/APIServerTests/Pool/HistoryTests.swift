@@ -35,7 +35,7 @@ struct HistoryTests {
         #expect(state.servers.map(\.isMaster) == [true, false])
         #expect(state.machines.map(\.name) == ["web01", "web02"])
         #expect(state.tagCount == 1)
-        #expect(state.tags == [MachineTagDocument(machine: "web01", key: "a", value: "b")])
+        #expect(state.tags == [MachineTagDocument(vm: "web01", key: "a", value: "b")])
         #expect(state.next == nil)
     }
 
@@ -84,7 +84,7 @@ struct HistoryTests {
         #expect(largest == min(limit, 9))
         #expect(state.servers.map(\.name) == ["alpha", "beta"] && state.machines == whole.machines && state.rules == whole.rules)
         #expect(state.rules.map(\.machines) == [["web01", "web02"]])
-        #expect(state.tags.map { "\($0.machine) \($0.key)" } == ["web01 c", "web02 a", "web02 b/10", "web02 b/2"])
+        #expect(state.tags.map { "\($0.vm) \($0.key)" } == ["web01 c", "web02 a", "web02 b/10", "web02 b/2"])
         #expect(state.tagCount == 4 && state.ruleCount == 1)
     }
 

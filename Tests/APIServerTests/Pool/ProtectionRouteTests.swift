@@ -43,7 +43,9 @@ struct ProtectionRouteTests {
         let after = try await scene.send("PATCH", "/v1/vms/web01", #"{"protect": "off"}"#).document(MachineDocument.self)
 
         #expect(pool.highAvailability == AvailabilityDocument(status: "on", protectedMachines: 1, unprotectedMachines: 0))
-        #expect(pool.settings.highAvailability == AvailabilitySettingsDocument(isOn: true, leaseSeconds: 10, slots: "none", slotsPath: nil))
+        #expect(
+            pool.settings.highAvailability == AvailabilitySettingsDocument(isEnabled: true, leaseSeconds: 10, slots: "none", slotsPath: nil)
+        )
         #expect(try await scene.troubles().map(\.code) == [Message.alertServersCannotProtect.code])
         #expect(alpha.lease?.holder == "missing" && alpha.lease?.remedy != nil)
         #expect(before.protection == MachineProtectionDocument(setting: "auto", status: "protected"))
@@ -86,7 +88,7 @@ struct ProtectionRouteTests {
             #expect(try await status(change) == 400, "\(change)")
         }
         #expect(try await status(#"{"slots": "nowhere"}"#) == 404)
-        #expect(try await status(#"{"isOn": false}"#, as: "ulla") == 403)
+        #expect(try await status(#"{"isEnabled": false}"#, as: "ulla") == 403)
         #expect(try await scene.send("PATCH", "/v1/vms/web01", #"{"protect": "yes"}"#).status == 400)
         #expect(await scene.gateway.state.settings == before)
     }

@@ -19,7 +19,7 @@ struct SettingsRouteTests {
         let index = await scene.gateway.state.appliedIndex.number
         var wanted = PoolSettingsDocument(overcommitRatio: 6, voterLimit: 5, voterReplacementSeconds: 3_600, changedAt: index)
         var usual = PoolSettingsDocument(overcommitRatio: 4, voterLimit: 5, voterReplacementSeconds: 600, changedAt: 0)
-        usual.highAvailability = AvailabilitySettingsDocument(isOn: true, leaseSeconds: 10, slots: "auto", slotsPath: nil)
+        usual.highAvailability = AvailabilitySettingsDocument(isEnabled: true, leaseSeconds: 10, slots: "auto", slotsPath: nil)
         wanted.highAvailability = usual.highAvailability
         (usual.requireSecondFactor, wanted.requireSecondFactor) = (false, false)
         #expect(former == usual)

@@ -31,7 +31,7 @@ struct RuleRouteTests {
         #expect(rule.strength == "hard")
         #expect(rule.machines == ["web01", "web02"])
         #expect(rule.tags == ["role=web"])
-        #expect(rule.members?.map(\.machine) == ["web01", "web02"])
+        #expect(rule.members?.map(\.vm) == ["web01", "web02"])
         #expect(byID == rule)
         #expect(listed.elements.map(\.name) == ["spread"])
         #expect(listed.elements.map(\.members) == [nil])
@@ -50,7 +50,7 @@ struct RuleRouteTests {
 
         let rule = try await scene.send("POST", "/v1/rules", Self.spread).document(RuleDocument.self)
 
-        #expect(rule.broken == [RuleBreachDocument(server: "beta", machines: ["web01", "web02"], count: 2)])
+        #expect(rule.broken == [RuleViolationDocument(server: "beta", machines: ["web01", "web02"], count: 2)])
         #expect(rule.members?.map(\.server) == ["beta", "beta"])
     }
 
@@ -72,7 +72,7 @@ struct RuleRouteTests {
         #expect(changed.status == 200 && changed.headers["ETag"] != created.headers["ETag"] && late.status == 412)
         #expect(rule.strength == "soft" && rule.kind == "anti-affinity")
         #expect(rule.machines == ["web02", "web03"] && rule.tags == ["zone"])
-        #expect(rule.members?.map(\.machine) == ["web02", "web03"])
+        #expect(rule.members?.map(\.vm) == ["web02", "web03"])
         #expect(try await scene.send("PATCH", "/v1/rules/spread", #"{"removeMachines": ["web09"]}"#).problem?.refusal == "rule-membership")
         #expect(try await scene.send("PATCH", "/v1/rules/sprad", "{}").problem?.arguments?["nearest"] == "spread")
         #expect(try await scene.send("PATCH", "/v1/rules/spread", "{}", as: "vera").status == 403)
@@ -134,7 +134,7 @@ struct RuleRouteTests {
         let explained = try await scene.send("GET", "/v1/vms/web02/explain").document(ExplanationDocument.self)
 
         #expect(refused.status == 409)
-        #expect(refused.problem?.servers?.map { $0.refusal?.type } == ["not-preferred", "kept-apart"])
+        #expect(refused.problem?.servers?.map { $0.refusal?.type } == ["not-preferred", "anti-affinity-rule"])
         #expect(
             explained.servers.last?.refusal?.message
                 == "beta hosts web01, which must stay apart from this virtual machine (rule \"spread\").")
@@ -243,7 +243,7 @@ struct WhatIfTests {
         let tagged = try await scene.send(
             "POST", "/v1/explain", "{\"configuration\": \"\(Self.configuration)\", \"tags\": [\"role=web\"], \"memoryMiB\": 2048}")
 
-        #expect(try plain.document(ExplanationDocument.self).machine == "new")
+        #expect(try plain.document(ExplanationDocument.self).vm == "new")
         #expect(try plain.document(ExplanationDocument.self).chosen == "beta")
         #expect(try tagged.document(ExplanationDocument.self).chosen == "alpha")
         #expect(try tagged.document(ExplanationDocument.self).servers.first?.shares?.memory == 500_000)

@@ -55,7 +55,7 @@ struct MaintenanceRouteTests {
             statuses.append(try await scene.send("POST", "/v1/pool/reboot", body).status)
         }
 
-        #expect(plan.servers.map(\.server) == ["alpha"] && !plan.obstacles.isEmpty)
+        #expect(plan.servers.map(\.server) == ["alpha"] && !plan.blockedReasons.isEmpty)
         #expect(statuses == [409, 400, 404, 400])
         #expect(await scene.gateway.state.appliedIndex == index)
     }

@@ -125,7 +125,7 @@ struct ProcessorRouteTests {
         let started = try await machine()
 
         #expect(off.cpu == "host" && off.configuration?.contains("cpu_features") == true)
-        #expect(off.hostReach == [MigrationReachDocument(server: "alpha", targets: [])])
+        #expect(off.migrationTargets == [MigrationTargetsDocument(server: "alpha", targets: [])])
         #expect(started.processorGaps?.map(\.server) == ["beta"] && started.hiddenFeatures == nil)
         #expect(try await scene.send("PATCH", "/v1/vms/web01", #"{"cpu": "baseline"}"#).status == 409)
     }

@@ -42,7 +42,7 @@ private final class FakeSignOn: SignOnPort {
             questions += 1
             return questions == 1
         }
-        return isFirst ? .waiting(isTooFast: false) : .confirmed(person.withLock { $0 })
+        return isFirst ? .waiting(slowDown: false) : .confirmed(person.withLock { $0 })
     }
 }
 

@@ -54,8 +54,8 @@ struct ESXiRouteTests {
         }
 
         #expect(try await trial(limit: 1).problem?.refusal == "quota-exceeded")
-        #expect(try await trial(limit: 2).document(ImportDocument.self).obstacles.count == 1)
-        #expect(try await trial(limit: 3).document(ImportDocument.self).obstacles.count == 0)
+        #expect(try await trial(limit: 2).document(ImportDocument.self).blockedReasons.count == 1)
+        #expect(try await trial(limit: 3).document(ImportDocument.self).blockedReasons.count == 0)
     }
 
     @Test("for a copy on another server, a command is redirected, and the request of a browser is passed on")
@@ -97,10 +97,10 @@ struct ESXiRouteTests {
         let old = try #require(first.copy).package + "0"
         _ = try await scene.send("POST", "/v1/volumes", #"{"name": "\#(old)", "kind": "package", "upload": {"bytes": 100}}"#)
 
-        #expect(first.obstacles.isEmpty && first.disks.count == 1)
+        #expect(first.blockedReasons.isEmpty && first.disks.count == 1)
         #expect(try await trial("erp").copy?.outdated == [old])
-        #expect(try await trial("running").obstacles.count == 1)
-        #expect(try await trial("taken").obstacles.count == 1)
+        #expect(try await trial("running").blockedReasons.count == 1)
+        #expect(try await trial("taken").blockedReasons.count == 1)
         #expect(try await scene.send("POST", "/v1/imports", Self.body("erp"), as: "ulla").status == 403)
         #expect(try await scene.send("POST", "/v1/imports", Self.body("erp", isDry: false)).status == 400)
     }

@@ -82,10 +82,11 @@ struct ImportRouteTests {
         let unmapped = try #require(try await send(#""dryRun": true"#).made)
         let mapped = try #require(try await send(#""dryRun": true"#, Self.mapping, #""firmware": "bios""#).made)
 
-        #expect(unmapped.obstacles.allSatisfy { !$0.text.contains("--") && $0.whole.contains("--map-network") })
-        #expect(unmapped.obstacles.count == 1 && unmapped.interfaces.map(\.network) == [nil, nil])
+        #expect(unmapped.blockedReasons.allSatisfy { !$0.text.contains("--") && $0.whole.contains("--map-network") })
+        #expect(unmapped.blockedReasons.count == 1 && unmapped.interfaces.map(\.network) == [nil, nil])
         #expect(
-            mapped.obstacles.isEmpty && mapped.task == nil && mapped.firmware == "bios" && mapped.sizes.map(\.name) == ["small", "large"])
+            mapped.blockedReasons.isEmpty && mapped.task == nil && mapped.firmware == "bios"
+                && mapped.sizes.map(\.name) == ["small", "large"])
         #expect(await scene.gateway.state.appliedIndex == before)
     }
 

@@ -36,7 +36,7 @@ struct MachineDraftTests {
         #expect(settings.disks.map(\.target) == ["/OVS/disks/db01-disk1.img", "/OVS/iso/debian.iso"])
         #expect(settings.disks.map(\.virtualDevice) == ["xvda", "hdc"] && settings.disks.map(\.isCDROM) == [false, true])
         #expect(settings.displayEdits(isOn: true).isEmpty)
-        #expect(disk.status == "making" && disk.sizeMiB == 500 && disk.machines == ["db01"] && disk.task == made.task)
+        #expect(disk.status == "creating" && disk.sizeMiB == 500 && disk.machines == ["db01"] && disk.task == made.task)
         #expect(made.machine.status == "PoweredOff" && made.warnings.isEmpty)
     }
 
@@ -71,7 +71,7 @@ struct MachineDraftTests {
         try #require(created.status == 201, "\(created.text)")
         let made = try await storage.scene.send("POST", "/v1/templates", #"{"name": "base", "fromMachine": "golden"}"#)
         try #require(made.status == 201, "\(made.text)")
-        #expect(try made.document(TemplateDocument.self).status == "making")
+        #expect(try made.document(TemplateDocument.self).status == "creating")
         try await storage.end(made.document(TemplateDocument.self).task)
         let approved = try await storage.scene.send("PATCH", "/v1/templates/base", #"{"approved": true}"#)
         try #require(approved.status == 200, "\(approved.text)")

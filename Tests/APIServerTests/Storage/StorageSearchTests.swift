@@ -15,7 +15,7 @@ private struct AgreeingServer: MemberReading {
 
     func post(_ body: [UInt8], to path: String, of server: MemberDocument) -> [UInt8]? {
         guard let found = volumes.offered else { return nil }
-        let offer = StorageOfferDocument(address: found.address, location: found.location, content: found.content.rawValue, caveats: [])
+        let offer = StorageOfferDocument(address: found.address, location: found.location, content: found.content.rawValue, warnings: [])
         return try? APIJSON.bytes(of: StorageSearchDocument(servers: [ServerOffersDocument(server: server.name, offers: [offer])]))
     }
 }
@@ -25,7 +25,7 @@ struct StorageSearchTests {
     private func answer(_ content: String = "free", at location: String = "a", version: String? = nil, caveats: [String] = [])
         -> ServerOffersDocument
     {
-        let offer = StorageOfferDocument(address: "a", location: location, content: content, version: version, caveats: caveats)
+        let offer = StorageOfferDocument(address: "a", location: location, content: content, version: version, warnings: caveats)
         return ServerOffersDocument(server: "alpha", offers: [offer])
     }
 

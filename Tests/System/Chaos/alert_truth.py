@@ -2,7 +2,7 @@
 import collections, dataclasses, math, re
 
 NO_ALERT, AN_ALERT, SOUND = ALERT_ROWS = ["no alert", "an alert", "a sound pool has only advice"]
-WAYS = ("mail", "webhook")
+CHANNELS = ("mail", "webhook")
 # An alert that comes back within this time stays for as long.
 RELAPSE = 300
 DELIVERY = 5
@@ -29,9 +29,9 @@ class Cause:
         return self.begin <= at <= self.end + self.linger + RELAPSE * is_relapse
 
 
-def arrival(alert, way, letters):
+def arrival(alert, channel, letters):
     """The time of the first message about an open alert."""
-    return min((each["at"] for each in letters if each["way"] == way and f"(Alert {alert['id']}, since" in each["text"]), default=math.inf)
+    return min((each["at"] for each in letters if each["channel"] == channel and f"(Alert {alert['id']}, since" in each["text"]), default=math.inf)
 
 
 def judge_alerts(causes, lists, letters):
@@ -46,7 +46,7 @@ def judge_alerts(causes, lists, letters):
             troubles.add(alert["id"])
             if not any(cause.matches(alert) for cause in possible):
                 findings.append(("no-cause", f"Alert {alert['id']} has no cause of its own: {alert['message']}"))
-            findings += [("not-sent", f"Alert {alert['id']} did not go by {way}.") for way in WAYS if arrival(alert, way, letters) > at + DELIVERY]
+            findings += [("not-sent", f"Alert {alert['id']} did not go by {channel}.") for channel in CHANNELS if arrival(alert, channel, letters) > at + DELIVERY]
         for cause in possible:
             is_due = cause.begin + cause.limit <= at <= cause.end
             checked[NO_ALERT] += is_due
@@ -70,6 +70,6 @@ def judge_cause(cause, alerts, is_due, letters):
             yield "wrong-machines", f"The fault of {root} hit {sorted(cause.machines)}, and its alert names {alert['machines']}."
         if cause.name not in alert["message"].split(". ")[0]:
             yield "root-not-first", f"The first sentence does not name {root}: {alert['message']}"
-        for way in WAYS:
-            if cause.limit < (delay := arrival(alert, way, letters) - cause.begin) < math.inf:
-                yield "late", f"The {way} about {root} came after {delay:.0f} s."
+        for channel in CHANNELS:
+            if cause.limit < (delay := arrival(alert, channel, letters) - cause.begin) < math.inf:
+                yield "late", f"The {channel} about {root} came after {delay:.0f} s."

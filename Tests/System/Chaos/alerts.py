@@ -90,7 +90,7 @@ def main():
         findings += [("not-checked", f"The row `{row}` had no check.") for row in ALERT_ROWS if not checked[row]]
         findings += [("crash", json.dumps(event)) for event in site.events if event["event"] == "crash"]
         for letter in letters:
-            if letter["way"] == "mail":
+            if letter["channel"] == "mail":
                 print(f"{letter['at'] - play.causes[0].begin:6.0f} s  {letter['subject']}")
         for row in ALERT_ROWS:
             print(f"{checked[row]:6} checks: {row}")

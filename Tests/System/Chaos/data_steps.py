@@ -663,7 +663,7 @@ def describe(pool):
     """The settings of the groups and the plans."""
     groups = {f"group {each['name']}": [each.get(key) for key in ("memoryLimitMiB", "virtualCPULimit")]
               for each in pool.get("groups")["groups"]}
-    plans = {f"plan {each['name']}": [each.get(key) for key in ("at", "keep", "machines", "tags", "targets", "timeZone")]
+    plans = {f"plan {each['name']}": [each.get(key) for key in ("at", "keep", "machineCount", "tags", "targets", "timeZone")]
              for each in pool.get("backup-plans")["plans"]}
     return groups | plans
 

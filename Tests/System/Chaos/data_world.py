@@ -8,7 +8,7 @@ MIB = 1 << 20
 # An empty target whose key is cheap to check. With a usual key, each call of restic takes half a second.
 EMPTY_TARGET = Path(__file__).resolve().parents[2] / "BackupStoreTests/Repository"
 KEY = "test key 4711"
-SETTINGS = ["uuid", "autostart", "description", "firewall", "group", "locked", "startDelaySeconds", "startOrder", "tags"]
+SETTINGS = ["uuid", "autostart", "description", "firewall", "group", "isLocked", "startDelaySeconds", "startOrder", "tags"]
 PORTS = itertools.count(10_000)
 
 # A machine at one moment. `disks` has the bytes of each device.
@@ -189,7 +189,7 @@ class Pool:
         """Deletes a machine with its disks, if it exists."""
         for machine in self.get("vms")["machines"]:
             if machine["name"] == name:
-                if machine.get("locked"):
+                if machine.get("isLocked"):
                     self.ask("DELETE", f"vms/{name}/lock")
                 self.ask("DELETE", f"vms/{name}?disks=true")
                 wait("the deletion", lambda: all(volume["status"] != "deleting" for volume in self.volumes().values()))

@@ -467,7 +467,7 @@ class Observer(threading.Thread):
         master = answer["meta"].get("master")
         self.site.record("statement", server=self.server.name, master=master, machines=machines)
         if master == self.server.name:
-            self.site.record("room", mayFail=self.site.request(connection, "GET", "/v1/pool/room")[1].get("mayFail", False))
+            self.site.record("room", mayFail=self.site.request(connection, "GET", "/v1/pool/failover-capacity")[1].get("mayFail", False))
         return True
 
     def end(self):

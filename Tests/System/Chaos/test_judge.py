@@ -2,7 +2,7 @@
 """Plants each kind of fault in a history, and expects the judge to find it."""
 import unittest
 
-from alert_truth import WAYS, Cause, judge_alerts
+from alert_truth import CHANNELS, Cause, judge_alerts
 from data_truth import BYTES, SETTINGS, SIZE, Verdict
 from data_world import Moment
 from judge import judge, pairs
@@ -164,16 +164,16 @@ class TruthTests(unittest.TestCase):
 class DataTests(unittest.TestCase):
     def rows(self, disks, settings):
         verdict = Verdict(show=lambda _: None)
-        verdict.compare("web", Moment({"xvda": b"data"}, {"locked": True}), Moment(disks, settings))
+        verdict.compare("web", Moment({"xvda": b"data"}, {"isLocked": True}), Moment(disks, settings))
         self.assertEqual(verdict.report(is_full=False), 1 if verdict.findings else 0)
         return set(verdict.findings)
 
     def test_each_difference_has_its_row(self):
-        self.assertEqual(self.rows({"xvda": b"data"}, {"locked": True}), set())
-        self.assertEqual(self.rows({"xvda": b"date"}, {"locked": True}), {BYTES})
-        self.assertEqual(self.rows({}, {"locked": True}), {BYTES})
-        self.assertEqual(self.rows({"xvda": b"data\0"}, {"locked": True}), {SIZE})
-        self.assertEqual(self.rows({"xvda": b"dat"}, {"locked": True}), {SIZE, BYTES})
+        self.assertEqual(self.rows({"xvda": b"data"}, {"isLocked": True}), set())
+        self.assertEqual(self.rows({"xvda": b"date"}, {"isLocked": True}), {BYTES})
+        self.assertEqual(self.rows({}, {"isLocked": True}), {BYTES})
+        self.assertEqual(self.rows({"xvda": b"data\0"}, {"isLocked": True}), {SIZE})
+        self.assertEqual(self.rows({"xvda": b"dat"}, {"isLocked": True}), {SIZE, BYTES})
         self.assertEqual(self.rows({"xvda": b"data"}, {}), {SETTINGS})
 
     def test_a_row_without_a_check_fails_a_full_run(self):
@@ -186,8 +186,8 @@ class Alerts(unittest.TestCase):
     LOST = {"id": 1, "severity": "critical", "code": "lost", "object": {"kind": "repository", "name": "main"}, "machines": ["vm"],
             "message": "Repository main is lost. A machine waits."}
 
-    def codes(self, *alerts, at=131, sent=120, ways=WAYS, later=()):
-        letters = [{"way": way, "at": sent, "text": f"(Alert {alert['id']}, since noon)"} for alert in alerts for way in ways]
+    def codes(self, *alerts, at=131, sent=120, channels=CHANNELS, later=()):
+        letters = [{"channel": channel, "at": sent, "text": f"(Alert {alert['id']}, since noon)"} for alert in alerts for channel in channels]
         cause = Cause("repository", "main", ("lost",), 100, ["vm"], end=200)
         return {code for code, _ in judge_alerts([cause], [(at, alerts), (240, later)], letters)[0]}
 
@@ -197,7 +197,7 @@ class Alerts(unittest.TestCase):
     def test_finds_silence(self):
         self.assertEqual(self.codes(), {"no-alert"})
         self.assertEqual(self.codes(self.LOST, at=125), {"not-checked"})
-        self.assertEqual(self.codes(self.LOST, ways=["mail"]), {"not-sent"})
+        self.assertEqual(self.codes(self.LOST, channels=["mail"]), {"not-sent"})
         self.assertEqual(self.codes(self.LOST, sent=132), {"late"})
 
     def test_finds_false_alerts(self):

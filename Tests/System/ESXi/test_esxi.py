@@ -64,10 +64,10 @@ def test_obstacles_are_listed_and_come_before_the_copy(pool, host):
     host.fill(3, "lun", kind="VMFSRDM")
     host.power_on(1)
     machines = json.loads(run(pool, host, "", "-o", "json"))["results"][0]["machines"]
-    assert [len(machine["obstacles"]) for machine in machines] == [0, 1, 1, 1]
+    assert [len(machine["blockedReasons"]) for machine in machines] == [0, 1, 1, 1]
     parts = ("--leave-out", "scsi0:0 my_disk.vmdk", "--leave-out", "scsi0:1 1-my_disk.vmdk")
     machines = json.loads(run(pool, host, "", *parts, "-o", "json"))["results"][0]["machines"]
-    assert not machines[0]["obstacles"] and "--leave-out" not in str(machines[3]["obstacles"])
+    assert not machines[0]["blockedReasons"] and "--leave-out" not in str(machines[3]["blockedReasons"])
     for number in (1, 2, 3):
         run(pool, host, f"/ha-host_VM{number}", status=1)
     for file in host.fill(0, "huge"):

@@ -9,7 +9,7 @@ tests:
       - { series: 'up{job="ovm", instance="xen1"}', values: 1x40 }
       - { series: 'ovm_raft_has_master{instance="xen1"}', values: 1x40 }
       - { series: 'ovm_alert{instance="xen1", subject="delivery/none", severity="advice", state="open"}', values: 1x40 }
-      - { series: 'ovm_alert{instance="xen1", subject="room", severity="warning", state="muted"}', values: 1x40 }
+      - { series: 'ovm_alert{instance="xen1", subject="failover-capacity", severity="warning", state="muted"}', values: 1x40 }
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
@@ -40,7 +40,7 @@ tests:
       - { series: 'up{job="ovm", instance="xen3"}', values: 1x40 }
       - { series: 'ovm_raft_has_master{instance="xen1"}', values: 1x40 }
       - { series: 'ovm_raft_has_master{instance="xen3"}', values: 0x40 }
-      - { series: 'ovm_alert{instance="xen3", subject="room", severity="warning", state="open"}', values: 1x40 }
+      - { series: 'ovm_alert{instance="xen3", subject="failover-capacity", severity="warning", state="open"}', values: 1x40 }
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m

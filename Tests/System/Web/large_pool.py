@@ -14,7 +14,7 @@ TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".s
 META = {"meta": {"index": 1, "master": "xen01", "term": 1}}
 ACCOUNT = {"name": "anna", "role": "administrator", "groups": [], "status": "active", "hasPassword": True, "hasCertificate": False,
            "isYours": True, "seesWholePool": True, "tokenCount": 0}
-EXPLANATION = {"machine": "new-machine", "servers": []} | META
+EXPLANATION = {"vm": "new-machine", "servers": []} | META
 SESSION = {"features": ["storage", "usage"], "singleSignOn": False, "account": ACCOUNT} | META
 TONES = ["Running"] * 16 + ["PoweredOff"] * 3 + ["Paused"]
 BATCH = 0.1
@@ -37,7 +37,7 @@ def machine(number, chance):
              "interfaces": [{"bridge": "xenbr0", "rateKbps": 10000}], "domainType": "hvm", "onCrash": "destroy", "onPowerOff": "destroy", "onReboot": "restart"}
     return {"id": number, "name": f"{chance.choice(['web', 'db', 'app', 'build'])}{number:05}", "status": status, "cause": f"The guest runs on server {home}.", "epoch": 1, "tagCount": 2,
             "tags": {"stage": "production", "team": f"t{number % 9}"},
-            "operations": ["stop", "reboot", "pause"] if status == "Running" else ["start", "delete"], "locked": False, "intent": "running", "autostart": True, "preferredServers": [],
+            "operations": ["stop", "reboot", "pause"] if status == "Running" else ["start", "delete"], "isLocked": False, "intent": "running", "autostart": True, "preferredServers": [],
             "startOrder": 5, "startDelaySeconds": 0, "owner": "anna", "uuid": f"{number:032x}", "requirements": needs, **({} if status == "PoweredOff" else {"server": home})}
 
 
@@ -90,7 +90,7 @@ class ImaginedPool:
                 found = next((document for document in self.lists["machines"] if document["name"] == name), {})
                 return found | {"configuration": "vnc = 0", "configurationVersion": "1"}
             case ["vms", name, "tags"]:
-                return {"machine": name, "tags": []}
+                return {"vm": name, "tags": []}
             case ["templates", name]:
                 return next((document for document in self.lists["templates"] if document["name"] == name), {})
             case ["usage"]:
@@ -99,11 +99,11 @@ class ImaginedPool:
                 here = range(64, len(self.lists["machines"]), 64)
                 return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in here]}
             case ["alerts"]:
-                return {"alerts": [], "ways": [], "mayHandle": True}
+                return {"alerts": [], "channels": [], "mayHandle": True}
             case ["alerts", "settings"]:
                 return {"mailTo": [], "hasWebhook": False}
-            case ["pool", "room"]:
-                return {"checkedAt": 1, "mayFail": True, "hasRoom": True, "keepsMajority": True, "findings": [], "servers": []}
+            case ["pool", "failover-capacity"]:
+                return {"checkedAt": 1, "mayFail": True, "hasCapacity": True, "keepsMajority": True, "findings": [], "servers": []}
             case ["backup-status"]:
                 return {"machines": []}
             case ["networks"]:

@@ -15,10 +15,10 @@ def receivers(pool, tmp_path):
 
 
 def test_an_alert_appears_is_sent_and_ends(tab, pool, receivers, tmp_path):
-    def ways(text):
+    def channels(text):
         file = tmp_path / "received"
         messages = [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
-        return {message["way"] for message in messages if text in message["text"]}
+        return {message["channel"] for message in messages if text in message["text"]}
 
     certificate, key = tmp_path / "chain.pem", tmp_path / "web.pem"
     subprocess.run(
@@ -36,14 +36,14 @@ def test_an_alert_appears_is_sent_and_ends(tab, pool, receivers, tmp_path):
     expect(page.get_by_role("definition").filter(has_text="ops@example.org")).to_be_visible()
     page.get_by_role("button", name="Send a test").click()
     expect(page.get_by_text("has sent a test message")).to_have_count(2)
-    assert ways("This is a test") == {"mail", "webhook"}
+    assert channels("This is a test") == {"mail", "webhook"}
 
     expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Warning", timeout=20_000)
-    eventually(lambda: ways("WARNING: The organisation's certificate") == {"mail", "webhook"})
+    eventually(lambda: channels("WARNING: The organisation's certificate") == {"mail", "webhook"})
     assert "ovm pool certificate set" in pool.run("alert", "ls")
     assert "s3cret" not in pool.run("alert", "settings", "-o", "json") + page.content()
 
     pool.run("pool", "certificate", "delete")
-    eventually(lambda: ways("no longer so: The organisation's certificate") == {"mail", "webhook"}, seconds=30)
+    eventually(lambda: channels("no longer so: The organisation's certificate") == {"mail", "webhook"}, seconds=30)
     expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Resolved")
     screen.check()

@@ -142,7 +142,7 @@ def test_a_refusal_has_a_button_for_its_remedy(tab, pool):
 
     expect(refusal).to_have_count(0)
     expect(stop).to_be_enabled()
-    assert json.loads(pool.run("vm", "show", "vault01", "-o", "json"))["locked"] is False
+    assert json.loads(pool.run("vm", "show", "vault01", "-o", "json"))["isLocked"] is False
     pool.run("vm", "stop", "vault01", "--force")
     pool.run("vm", "delete", "vault01", "--yes")
     screen.check(isProvoked=True)

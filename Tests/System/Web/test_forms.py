@@ -214,7 +214,7 @@ def test_a_reason_reaches_the_history_of_each_machine(tab, pool, machines):
     dialog.get_by_label("Action").select_option("lock")
     dialog.get_by_label("Reason").fill("audit")
     dialog.get_by_role("button", name="Run").click()
-    eventually(lambda: shown(pool, "vm", "show", "why0")["locked"])
+    eventually(lambda: shown(pool, "vm", "show", "why0")["isLocked"])
     pool.run("vm", "unlock", "why0")
 
     events = page.evaluate("async () => (await (await fetch('/v1/events?last=200')).json()).events")

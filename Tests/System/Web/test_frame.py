@@ -35,7 +35,7 @@ def test_an_answer_is_green_only_for_good_news(screen):
         return view;
       };
       const waiting = { status: "Running", waitsForDisks: true };
-      const room = { mayFail: true, hasRoom: true, keepsMajority: true };
+      const room = { mayFail: true, hasCapacity: true, keepsMajority: true };
       const backup = (hasPlan, result, ...alerts) =>
         verdicts.backupVerdict(verdicts.countBackups([{ hasPlan, results: [result] }]), alerts);
       const good = { status: "good", time: "today" };
@@ -61,7 +61,7 @@ def test_an_alert_is_acknowledged_muted_and_reset(screen):
     marks, sent = {}, []
 
     def read(route):
-        route.fulfill(json=checked("GET /v1/alerts", 200, {"alerts": [lost | marks, advice], "ways": [], "mayHandle": True} | META))
+        route.fulfill(json=checked("GET /v1/alerts", 200, {"alerts": [lost | marks, advice], "channels": [], "mayHandle": True} | META))
 
     def handle(route):
         action = route.request.url.rsplit("/", 1)[1]

@@ -32,7 +32,7 @@ start_agent() {
 # obstacle ADDRESS: prints why no guest can get this device of the server, or `none`.
 obstacle() {
   pool server devices "xen$server" -o json | python3 -c 'import json, sys
-print(*[device.get("obstacle", "none") for device in json.load(sys.stdin)["devices"] if device["address"] == sys.argv[1]])' "$1"
+print(*[device.get("blockedCode", "none") for device in json.load(sys.stdin)["devices"] if device["address"] == sys.argv[1]])' "$1"
 }
 reports() { until_true $PATIENCE "[ \"\$(obstacle $1)\" = $2 ]"; }
 driver() { in_dom0 "basename \$(readlink /sys/bus/pci/devices/$card/driver)"; }

@@ -32,7 +32,7 @@ extension Message {
     package static let alertNoBackupPlan = Message(code: "alert-no-backup-plan")
     package static let alertNoMachineRuns = Message(code: "alert-no-machine-runs")
     package static let alertNoMaster = Message(code: "alert-no-master")
-    package static let alertNoRoom = Message(code: "alert-no-room")
+    package static let alertNoFailoverCapacity = Message(code: "alert-no-failover-capacity")
     package static let alertNotOpen = Message(code: "alert-not-open")
     package static let alertOfOwnMachines = Message(code: "alert-of-own-machines")
     package static let alertPoolTimeAhead = Message(code: "alert-pool-time-ahead")

@@ -75,7 +75,7 @@ extension Message {
     package static let guestWokeUp = Message(code: "guest-woke-up")
     package static let hiddenRule = Message(code: "hidden-rule")
     package static let hypervisorSilent = Message(code: "hypervisor-silent")
-    package static let instanceOutside = Message(code: "instance-outside")
+    package static let unmanagedInstance = Message(code: "unmanaged-instance")
     package static let localDisk = Message(code: "local-disk")
     package static let machineAlreadyInState = Message(code: "machine-already-in-state")
     package static let machineExists = Message(code: "machine-exists")

@@ -82,7 +82,9 @@ package struct AlertCauses {
     // MARK: The pool
 
     private func room(_ lack: Message?, _ roots: AlertRoots) -> AlertFinding? {
-        lack.map { AlertFinding("room", .warning, .alertNoRoom(reason: $0), hold: roots.isPoolWhole ? .seconds(60) : nil) }
+        lack.map {
+            AlertFinding("failover-capacity", .warning, .alertNoFailoverCapacity(reason: $0), hold: roots.isPoolWhole ? .seconds(60) : nil)
+        }
     }
 
     /// The repositories that take no more data, or soon will not.
@@ -126,11 +128,11 @@ package struct AlertCauses {
         return AlertFinding("reboot/\(task.id)", .warning, .alertRebootFailed(task: task.id, cause: task.cause), hold: .zero)
     }
 
-    /// The other way carries this alert.
+    /// The other channel carries this alert.
     private var deliveries: [AlertFinding] {
-        AlertWay.allCases.compactMap { way in
-            state.alerts.failures[way].map {
-                AlertFinding("delivery/\(way.rawValue)", .warning, .alertDeliveryFails(way: way, cause: $0), hold: .seconds(60))
+        AlertChannel.allCases.compactMap { channel in
+            state.alerts.failures[channel].map {
+                AlertFinding("delivery/\(channel.rawValue)", .warning, .alertDeliveryFails(channel: channel, cause: $0), hold: .seconds(60))
             }
         }
     }

@@ -2,15 +2,15 @@ package import PoolModel
 
 /// The pool's alerts, where they go, and which of them still have to be sent.
 ///
-/// There is no queue of messages. Each alert knows the ways that lack its newest revision, so a way that fails for days costs no space.
+/// There is no queue of messages. Each alert knows the channels that lack its newest revision, so a long failure costs no space.
 package struct AlertTable: Hashable, Sendable {
     package private(set) var settings = AlertSettings()
     /// The open alerts and the newest ended ones, by revision.
     package private(set) var all: [Alert] = []
     /// The newest revision. The first revision of an alert is its number.
     package private(set) var revision: UInt64 = 0
-    /// The cause for each way whose last delivery failed.
-    package private(set) var failures: [AlertWay: Message] = [:]
+    /// The cause for each channel whose last delivery failed.
+    package private(set) var failures: [AlertChannel: Message] = [:]
     /// The digests of the secrets that the pool had at the last removal of a server, sorted. See `PoolSecrets`. No answer may show them.
     package internal(set) var exposedSecrets: [UInt64] = []
     /// The index of the last command that has changed the list or its delivery.
@@ -20,7 +20,7 @@ package struct AlertTable: Hashable, Sendable {
 
     /// Restores the table from a state snapshot.
     package init(
-        settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertWay: Message], exposedSecrets: [UInt64] = [],
+        settings: AlertSettings, all: [Alert], revision: UInt64, failures: [AlertChannel: Message], exposedSecrets: [UInt64] = [],
         changedAt: LogIndex = .zero
     ) {
         self.changedAt = changedAt
@@ -36,8 +36,8 @@ package struct AlertTable: Hashable, Sendable {
     /// The cause of the open alert with this subject.
     func listed(_ subject: String) -> AlertCause? { all.first { $0.isOpen && $0.cause.subject == subject }?.cause }
 
-    /// The alerts that this way has yet to carry, the oldest change first.
-    package func unsent(by way: AlertWay) -> [Alert] { all.filter { $0.unsent.contains(way) } }
+    /// The alerts that this channel has yet to carry, the oldest change first.
+    package func unsent(by channel: AlertChannel) -> [Alert] { all.filter { $0.unsent.contains(channel) } }
 
     /// The first broken invariant, as a sentence.
     var inconsistency: String? {
@@ -47,7 +47,8 @@ package struct AlertTable: Hashable, Sendable {
         if !zip(all, all.dropFirst()).allSatisfy({ $0.revision < $1.revision }) || all.last?.revision ?? 0 > revision {
             return "The alerts are not in the order of their revisions."
         }
-        return all.allSatisfy { $0.unsent.allSatisfy(settings.ways.contains) } ? nil : "An alert waits for a way that is switched off."
+        return all.allSatisfy { $0.unsent.allSatisfy(settings.channels.contains) }
+            ? nil : "An alert waits for a channel that is switched off."
     }
 
     /// - Parameter pool: the name of the pool, for events.
@@ -60,10 +61,10 @@ package struct AlertTable: Hashable, Sendable {
             for subject in gone { end(subject, pool, &context) }
             for cause in present { raise(cause, pool, &context) }
             endMutes(pool, &context)
-        case .delivered(let way, let through, let failure):
-            guard settings.ways.contains(way) else { break }
-            for position in all.indices where all[position].revision <= through { all[position].unsent.removeAll { $0 == way } }
-            failures[way] = failure?.bounded
+        case .delivered(let channel, let through, let failure):
+            guard settings.channels.contains(channel) else { break }
+            for position in all.indices where all[position].revision <= through { all[position].unsent.removeAll { $0 == channel } }
+            failures[channel] = failure?.bounded
         case .dismissSecrets:
             exposedSecrets = []
             context.note(.pool, pool, .settingChanged, .exposedSecretsDismissed)
@@ -73,11 +74,11 @@ package struct AlertTable: Hashable, Sendable {
         return .none
     }
 
-    /// Sends a message once by each way.
+    /// Sends a message once by each channel.
     mutating func notify(_ message: Message, at time: PoolTime) {
-        guard !settings.ways.isEmpty else { return }
+        guard !settings.channels.isEmpty else { return }
         let cause = AlertCause(Alert.noticeSubject, .warning, message, since: time)
-        store(Alert(id: revision + 1, cause: cause, endedAt: time, revision: 0), unsent: settings.ways)
+        store(Alert(id: revision + 1, cause: cause, endedAt: time, revision: 0), unsent: settings.channels)
         limitEnded()
     }
 
@@ -85,17 +86,17 @@ package struct AlertTable: Hashable, Sendable {
         let former = settings
         settings = try former.applying(change)
         guard settings != former else { return }
-        let changed = AlertWay.allCases.filter { settings.values(of: $0) != former.values(of: $0) }
-        for way in changed { failures[way] = nil }
+        let changed = AlertChannel.allCases.filter { settings.values(of: $0) != former.values(of: $0) }
+        for channel in changed { failures[channel] = nil }
         // A new recipient learns of all open alerts. Their new revision keeps a delivery to the former one from counting.
         for position in all.indices {
             let alert = all[position]
-            let unsent = settings.ways.filter { alert.unsent.contains($0) || alert.isOpen && !alert.isQuiet && changed.contains($0) }
+            let unsent = settings.channels.filter { alert.unsent.contains($0) || alert.isOpen && !alert.isQuiet && changed.contains($0) }
             revision += 1
             all[position].revision = revision
             all[position].unsent = unsent
         }
-        context.note(.pool, pool, .settingChanged, .alertSettingsChanged(ways: settings.ways))
+        context.note(.pool, pool, .settingChanged, .alertSettingsChanged(channels: settings.channels))
     }
 
     private mutating func raise(_ reported: AlertCause, _ pool: String, _ context: inout ApplyContext) {
@@ -140,7 +141,7 @@ package struct AlertTable: Hashable, Sendable {
         let isAdvice = alert.cause.severity == .advice
         // A receiver that got the beginning needs the end, also during a mute.
         let beganMuted = alert.muted.map { $0.time < alert.cause.since } ?? false
-        store(alert, unsent: isAdvice || beganMuted ? [] : settings.ways)
+        store(alert, unsent: isAdvice || beganMuted ? [] : settings.channels)
         if !isAdvice { context.note(.pool, pool, .alertEnded, .alertIsOver(alert: alert.id, kind: alert.cause.message.code)) }
         limitEnded()
     }
@@ -185,10 +186,10 @@ package struct AlertTable: Hashable, Sendable {
         if let oldest = needless ?? all.firstIndex(where: { !$0.isOpen }) { all.remove(at: oldest) }
     }
 
-    private mutating func announce(_ alert: Alert) { store(alert, unsent: alert.isQuiet ? [] : settings.ways) }
+    private mutating func announce(_ alert: Alert) { store(alert, unsent: alert.isQuiet ? [] : settings.channels) }
 
     /// Stores an alert under the next revision.
-    private mutating func store(_ alert: Alert, unsent: [AlertWay]) {
+    private mutating func store(_ alert: Alert, unsent: [AlertChannel]) {
         var next = alert
         revision += 1
         (next.revision, next.unsent) = (revision, unsent)
@@ -236,8 +237,8 @@ extension PoolView {
         return Alert(id: alert.id, cause: shown, endedAt: alert.endedAt, revision: alert.revision)
     }
 
-    /// The cause for each way whose last delivery failed.
-    package var alertFailures: [AlertWay: Message] { isComplete ? state.alerts.failures : [:] }
+    /// The cause for each channel whose last delivery failed.
+    package var alertFailures: [AlertChannel: Message] { isComplete ? state.alerts.failures : [:] }
 
     /// Where alerts go. A valid placeholder stands for each secret that is set.
     package var alertSettings: AlertSettings {

@@ -28,7 +28,7 @@ struct PoolAdvice {
     }
 
     private var missingRecipients: AlertFinding? {
-        state.alerts.settings.ways.isEmpty ? AlertFinding("delivery/none", .advice, .alertsGoNowhere, hold: Self.hold) : nil
+        state.alerts.settings.channels.isEmpty ? AlertFinding("delivery/none", .advice, .alertsGoNowhere, hold: Self.hold) : nil
     }
 
     private var unfinishedMaintenance: AlertFinding? {

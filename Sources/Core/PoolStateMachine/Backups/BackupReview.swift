@@ -102,7 +102,7 @@ struct BackupReview {
     /// Names a domain other than the machine's own that may write to one of its disks. A backup cannot hold these writes.
     private func otherWriter(of machine: VirtualMachine) -> Message? {
         if machine.placement == nil, let sighting = state.sightings(of: machine.id).first {
-            return .snapshotOfUnmanagedDomain(vm: machine.name, sighting: sighting.message)
+            return .snapshotOfUnmanagedDomain(vm: machine.name, instance: sighting.message)
         }
         guard writer(beside: machine, except: []) != nil else { return nil }
         return writer(beside: machine, except: SkippedDisks(of: machine, in: PoolView(state, seenBy: .everything)).paths)

@@ -153,7 +153,7 @@ extension PoolState {
     package var reasonAgainstBalance: Message? {
         if let disturbance { return disturbance }
         let busy = tasks.values.filter { $0.kind == .migrate && !$0.state.hasEnded }.map(\.id).min()
-        return (maintenanceJobs.first?.task ?? busy).map { .balanceRestsForTask(task: $0) }
+        return (maintenanceJobs.first?.task ?? busy).map { .balanceWaitsForTask(task: $0) }
     }
 
     /// Whether a task still makes a move of its plan. The machine and the pool may have changed since the plan was made.
@@ -165,10 +165,10 @@ extension PoolState {
 
     private var disturbance: Message? {
         for server in activeServers where server.death == nil {
-            if server.isInMaintenance || server.maintenance.isGoingDown { return .balanceRestsForMaintenance(server: server.name) }
-            if !directory[server.id].isHeard { return .balanceRestsForServer(server: server.name) }
+            if server.isInMaintenance || server.maintenance.isGoingDown { return .balanceWaitsForMaintenance(server: server.name) }
+            if !directory[server.id].isHeard { return .balanceWaitsForServer(server: server.name) }
         }
-        return awaitedStarts.keys.contains { $0 != AwaitedStart.orderOfNew } ? .balanceRestsForStarts : nil
+        return awaitedStarts.keys.contains { $0 != AwaitedStart.orderOfNew } ? .balanceWaitsForStarts : nil
     }
 }
 

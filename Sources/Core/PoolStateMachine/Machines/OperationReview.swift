@@ -117,7 +117,8 @@ struct OperationReview {
             ? .shutDownInstanceOnServer(domain: sighting.domain, server: server.name)
             : server.silenceAndRemedyOfUnmanagedDomain
         throw Refused(
-            .machineSeenOutside, .machineRunsOutside(vm: machine.name, operation: operation, sighting: sighting.message, remedy: remedy))
+            .machineRunsUnmanaged,
+            .machineHasUnmanagedDomain(vm: machine.name, operation: operation, instance: sighting.message, remedy: remedy))
     }
 
     private func check(_ mode: ShutdownMode) throws(Refused) {

@@ -42,7 +42,7 @@ extension MachinePlacer {
             }
             // This one reason excludes every server.
             if let copy = state.sightings(of: machine.id).first {
-                return .runsOutside(domain: copy.domain, server: copy.name)
+                return .alreadyRunsUnmanaged(domain: copy.domain, server: copy.name)
             }
             let reasons = Self.reasons(of: shown(decision, to: visibility), limit: 3)
             return .noServerNow(reasons: reasons, vm: machine.name)
@@ -95,7 +95,7 @@ extension MachinePlacer {
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
         let cause: Message =
             room.memory < memory.count
-            ? .tooMuchMemoryForRoom(memory: needs.memory, free: Mebibytes(room.memory))
+            ? .tooMuchMemoryForCapacity(memory: needs.memory, free: Mebibytes(room.memory))
             : .tooMuchMemoryForServers(memory: needs.memory, capacity: memory)
         guard needs.virtualCPUs > room.virtualCPUs else { return SizeExcess(cause: cause, memory: room.memory, virtualCPUs: nil) }
         return SizeExcess(

@@ -181,7 +181,7 @@ struct MachinePlacer {
     /// Returns a reason against the handover that came up during the migration, as a sentence. The guest then resumes at the source.
     func hindrance(to machine: VirtualMachine, on target: Server) -> Message? {
         // The target would not run the guest beside an unmanaged domain, and the guest would be lost.
-        if let sighting = state.sightings(of: machine.id).first { return Message.migrationBesideInstance(sighting: sighting.message) }
+        if let sighting = state.sightings(of: machine.id).first { return Message.migrationBesideInstance(instance: sighting.message) }
         // During the transfer, rules and tags can change, and other members can start.
         for rule in state.ruleTable.placementRules(of: machine, state.machines) where rule.strength == .hard {
             guard let conflict = rule.conflict(on: target.id, named: { state.servers[$0]?.name }) else { continue }

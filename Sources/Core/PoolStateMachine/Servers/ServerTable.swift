@@ -276,22 +276,22 @@ struct ServerTable: Sendable {
         guard let machine = machines[unmanagedDomain.machine], let server = all[id] else { return }
         guard let placement = machine.placement else {
             context.note(
-                machine, .machineSeenOutside,
-                .machineWasSeenOutside(vm: machine.name, domain: unmanagedDomain.domain, server: server.name))
+                machine, .unmanagedFound,
+                .unmanagedDomainWasFound(vm: machine.name, domain: unmanagedDomain.domain, server: server.name))
             return
         }
         let place = all[placement.server]?.name.text ?? placement.server.description
         context.note(
-            machine, .machineSeenTwice,
+            machine, .duplicateFound,
             .machineExistsTwice(vm: machine.name, poolServer: place, domain: unmanagedDomain.domain, server: server.name))
     }
 
     private func noteGone(_ unmanagedDomain: UnmanagedDomain, on id: ServerID, _ machines: MachineTable, _ context: inout ApplyContext) {
         guard let machine = machines[unmanagedDomain.machine], let server = all[id] else { return }
-        let end = Message.outsideCopyStopped(vm: machine.name, domain: unmanagedDomain.domain, server: server.name)
+        let end = Message.unmanagedCopyStopped(vm: machine.name, domain: unmanagedDomain.domain, server: server.name)
         let isStartable = unmanagedDomainServers[unmanagedDomain.machine] == nil && machine.placement == nil
         context.note(
-            machine, .machineGoneOutside,
+            machine, .unmanagedGone,
             isStartable ? .sequence([end, .startNoLongerPrevented(vm: machine.name)]) : end)
     }
 }

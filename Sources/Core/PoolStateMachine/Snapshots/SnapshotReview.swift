@@ -81,7 +81,7 @@ struct SnapshotReview {
 
     private func requireRest(among statuses: [MachineStatus]) throws(Refused) {
         if let sighting = state.sightings(of: machine.id).first {
-            throw Refused(.machineSeenOutside, .snapshotOfUnmanagedDomain(vm: machine.name, sighting: sighting.message))
+            throw Refused(.machineRunsUnmanaged, .snapshotOfUnmanagedDomain(vm: machine.name, instance: sighting.message))
         }
         guard statuses.contains(machine.status), machine.task == nil, !machine.waitsForStart, machine.placement?.end == nil else {
             throw Refused(.machineStateForbids, .snapshotNeedsRest(vm: machine.name, status: machine.status, task: machine.task))

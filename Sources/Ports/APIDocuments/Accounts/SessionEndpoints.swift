@@ -91,7 +91,7 @@ extension API {
         Endpoint(
             .post, "/v1/sso/device/result", for: .everyone, "The result of a login that a person confirms in a browser.",
             """
-            `session` is absent until the person has confirmed the login. If `isTooFast` is true, wait five seconds longer before each \
+            `session` is absent until the person has confirmed the login. If `slowDown` is true, wait five seconds longer before each \
             further request.
             """,
             kind: .other, bodyBytes: APILimits.loginBodyBytes, problems: [.forbidden, .notFound, .providerUnavailable])

@@ -43,18 +43,18 @@ package struct DeviceResultRequest: APIObject {
 
 package struct DeviceResultDocument: APIObject {
     package var session: LoginDocument?
-    package var isTooFast: Bool
+    package var slowDown: Bool
 
     package static let schema = SchemaNotes(
         "DeviceResult", "The result of a login.",
         [
             Field(
                 "session", "The session. Absent until the person has confirmed the login. Only this answer has the token of the session."),
-            Field("isTooFast", "Whether the client asks too often. It must then wait five seconds longer between two questions."),
+            Field("slowDown", "Whether the client asks too often. It must then wait five seconds longer between two questions."),
         ])
 
-    package init(session: LoginDocument? = nil, isTooFast: Bool = false) {
+    package init(session: LoginDocument? = nil, slowDown: Bool = false) {
         self.session = session
-        self.isTooFast = isTooFast
+        self.slowDown = slowDown
     }
 }

@@ -111,8 +111,8 @@ package struct AlertDocument: APIObject {
             Field("since", .time, "The time at which the cause was first seen."),
             Field("endedAt", .time, "The time at which the alert ended. Absent while it is open."),
             Field(
-                "unsent", .words(AlertWay.allCases.map(\.rawValue)),
-                "The ways by which the newest change of the alert has not been sent yet."),
+                "unsent", .words(AlertChannel.allCases.map(\.rawValue)),
+                "The channels by which the newest change of the alert has not been sent yet."),
             Field("object", "The root of the trouble. Absent if that is not one object."),
             Field("machines", "The names of the affected machines that you see, at most \(mostMachines)."),
             Field("machineCount", "The number of the affected machines that you see."),
@@ -137,23 +137,23 @@ package struct AlertDocument: APIObject {
     }
 }
 
-package struct AlertWayDocument: APIObject {
-    package var way: String
+package struct AlertChannelDocument: APIObject {
+    package var channel: String
     package var cause: String?
     package var code: String?
     package var remedy: RemedyDocument?
 
     package static let schema = SchemaNotes(
-        "AlertWay", "One way of sending alerts, and the outcome of its last attempt.",
+        "AlertChannel", "One channel for alerts, and the outcome of its last attempt.",
         [
-            Field("way", .words(AlertWay.allCases.map(\.rawValue)), "The way."),
+            Field("channel", .words(AlertChannel.allCases.map(\.rawValue)), "The channel."),
             Field("cause", "The reason for the failure. Absent if all went well."),
             Field("code", "The stable code of `cause`."),
             Field("remedy", "The advice for `cause`."),
         ])
 
-    package init(way: String, cause: String? = nil, code: String? = nil, remedy: RemedyDocument? = nil) {
-        self.way = way
+    package init(channel: String, cause: String? = nil, code: String? = nil, remedy: RemedyDocument? = nil) {
+        self.channel = channel
         self.cause = cause
         self.code = code
         self.remedy = remedy
@@ -162,38 +162,38 @@ package struct AlertWayDocument: APIObject {
 
 package struct AlertListDocument: APIObject {
     package var alerts: [AlertDocument]
-    package var ways: [AlertWayDocument]
+    package var channels: [AlertChannelDocument]
     package var mayHandle: Bool
 
     package static let schema = SchemaNotes(
         "AlertList", "The pool's alerts.",
         [
             Field("alerts", "The open alerts by severity, servers and repositories first. Ended alerts follow, the newest first."),
-            Field("ways", "The ways that are switched on. Empty if the pool sends no alerts, or if you see only a part of it."),
+            Field("channels", "The channels that are switched on. Empty if the pool sends no alerts, or if you see only a part of it."),
             Field("mayHandle", "Whether you may acknowledge, mute and reset alerts."),
         ])
 
-    package init(alerts: [AlertDocument], ways: [AlertWayDocument], mayHandle: Bool) {
+    package init(alerts: [AlertDocument], channels: [AlertChannelDocument], mayHandle: Bool) {
         self.mayHandle = mayHandle
         self.alerts = alerts
-        self.ways = ways
+        self.channels = channels
     }
 }
 
 package struct AlertTestDocument: APIObject {
     package var server: String
-    package var ways: [AlertWayDocument]
+    package var channels: [AlertChannelDocument]
 
     package static let schema = SchemaNotes(
         "AlertTest", "The outcome of a test.",
         [
             Field("server", "The server that has sent the messages."),
-            Field("ways", "The ways that were tried."),
+            Field("channels", "The channels that were tried."),
         ])
 
-    package init(server: String, ways: [AlertWayDocument]) {
+    package init(server: String, channels: [AlertChannelDocument]) {
         self.server = server
-        self.ways = ways
+        self.channels = channels
     }
 }
 

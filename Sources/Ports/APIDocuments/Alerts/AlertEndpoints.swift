@@ -43,16 +43,16 @@ package enum AlertAPI {
             .patch, "/v1/alerts/settings", for: .administrator, "Changes where the pool sends its alerts: all given values, or none.",
             """
             For administrators. An absent value stays as it is, and an empty one is removed. Another `mailServer` or `mailUser` needs \
-            `mailPassword` again. A way whose settings change gets all open alerts.
+            `mailPassword` again. A channel whose settings change gets all open alerts.
             """)
     }
 
     package static var testAlerts: Endpoint<NoBody, AlertTestDocument> {
         Endpoint(
-            .post, "/v1/alerts/test", for: .administrator, "Sends a test message by each way.",
+            .post, "/v1/alerts/test", for: .administrator, "Sends a test message by each channel.",
             """
             For administrators. The answering server sends the messages, and waits up to 8 seconds. It needs no master. The status is 200 \
-            also if a way has failed. The answer is 409 if no way is set.
+            also if a channel has failed. The answer is 409 if no channel is set.
             """,
             kind: .other, problems: [.forbidden, .conflict])
     }

@@ -22,7 +22,7 @@ package struct BackupPlanDocument: PageElement {
     package var name: String
     package var all = false
     package var tags: [String]
-    package var vms: [String] = []
+    package var machines: [String] = []
     package var groups: [String] = []
     package var targets: [String]?
     package var at: String
@@ -30,14 +30,14 @@ package struct BackupPlanDocument: PageElement {
     package var days: [String]
     package var timeZone: String
     package var keep: BackupRetentionDocument
-    package var isOn: Bool
+    package var isEnabled: Bool
     package var freeze: Bool
     package var notify = false
     package var test: Bool
     package var testText: String?
     package var testTimeoutSeconds: Int?
     package var alertAfterHours: Int
-    package var machines: Int
+    package var machineCount: Int
     package var due: Int
     package var nextRunAt: APITime?
 
@@ -48,7 +48,7 @@ package struct BackupPlanDocument: PageElement {
             Field("name", .backupName, "The name."),
             Field("all", "Whether the plan has all machines."),
             Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
-            Field("vms", .machineName, "The plan also has these machines. You get only those that you see."),
+            Field("machines", .machineName, "The plan also has these machines. You get only those that you see."),
             Field("groups", .groupName, "The plan also has the machines of these groups. You get only the groups that you see."),
             Field("targets", .backupName, "The targets. Only administrators get them."),
             Field("at", .timeOfDay, "The time of the day, as `HH:MM`."),
@@ -56,21 +56,21 @@ package struct BackupPlanDocument: PageElement {
             Field("days", .words(BackupSchedule.dayWords), "The days on which the plan runs."),
             Field("timeZone", "A time zone such as `Europe/Berlin`."),
             Field("keep", "The backups that the plan keeps of each machine."),
-            Field("isOn", "Whether the plan runs by itself."),
+            Field("isEnabled", "Whether the plan runs by itself."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest."),
             Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network."),
             Field("testText", "A text on the console with which a test passes. An answer of `qemu-ga` passes too. Default: `login:`."),
             Field("testTimeoutSeconds", .whole(BackupTestSettings.timeouts), "The time that a guest has in a test. Default: 300."),
             Field("alertAfterHours", .natural, "The age of a machine's last good backup at which the alert opens."),
-            Field("machines", "The number of its machines that you see."),
+            Field("machineCount", "The number of its machines that you see."),
             Field("due", "The backups of those machines that are still to be made in this run."),
             Field("nextRunAt", .time, "The next run, by the present offset of the time zone. Absent if the plan is off."),
         ])
 
     package init(
         name: String, tags: [String], at: String, everyHours: Int, days: [String], timeZone: String, keep: BackupRetentionDocument,
-        isOn: Bool, freeze: Bool, test: Bool, alertAfterHours: Int, machines: Int, due: Int
+        isEnabled: Bool, freeze: Bool, test: Bool, alertAfterHours: Int, machineCount: Int, due: Int
     ) {
         self.name = name
         self.tags = tags
@@ -79,11 +79,11 @@ package struct BackupPlanDocument: PageElement {
         self.days = days
         self.timeZone = timeZone
         self.keep = keep
-        self.isOn = isOn
+        self.isEnabled = isEnabled
         self.freeze = freeze
         self.test = test
         self.alertAfterHours = alertAfterHours
-        self.machines = machines
+        self.machineCount = machineCount
         self.due = due
     }
 }
@@ -92,7 +92,7 @@ package struct AddBackupPlanRequest: APIObject {
     package var name: String
     package var all: Bool?
     package var tags: [String]
-    package var vms: [String]?
+    package var machines: [String]?
     package var groups: [String]?
     package var targets: [String]?
     package var at: String?
@@ -100,7 +100,7 @@ package struct AddBackupPlanRequest: APIObject {
     package var days: [String]?
     package var timeZone: String?
     package var keep: BackupRetentionDocument?
-    package var isOn: Bool?
+    package var isEnabled: Bool?
     package var freeze: Bool?
     package var notify: Bool?
     package var test: Bool?
@@ -112,9 +112,9 @@ package struct AddBackupPlanRequest: APIObject {
         "AddBackupPlan", "A new plan of backups.",
         [
             Field("name", .backupName, "The name."),
-            Field("all", "Whether the plan has all machines. Default: true if `tags`, `vms` and `groups` are empty."),
+            Field("all", "Whether the plan has all machines. Default: true if `tags`, `machines` and `groups` are empty."),
             Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
-            Field("vms", .machineName, count: 0...BackupLimits.namesOfPlan, "The plan also has these machines."),
+            Field("machines", .machineName, count: 0...BackupLimits.namesOfPlan, "The plan also has these machines."),
             Field("groups", .groupName, count: 0...BackupLimits.namesOfPlan, "The plan also has the machines of these groups."),
             Field("targets", .backupName, "The targets. Each gets its own backup. Default: the only target of the pool."),
             Field("at", .timeOfDay, "The time of the day, as `HH:MM`. Default: 02:00."),
@@ -122,7 +122,7 @@ package struct AddBackupPlanRequest: APIObject {
             Field("days", .words(BackupSchedule.dayWords), "The days on which the plan runs. Default: all."),
             Field("timeZone", "A time zone such as `Europe/Berlin`. Default: that of the answering server."),
             Field("keep", "The backups that the plan keeps of each machine. Default: 7 daily and 4 weekly ones."),
-            Field("isOn", "Whether the plan runs by itself. Default: true."),
+            Field("isEnabled", "Whether the plan runs by itself. Default: true."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest. Default: false."),
             Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network. Default: false."),
@@ -142,8 +142,8 @@ package struct AddBackupPlanRequest: APIObject {
 package struct ChangeBackupPlanRequest: APIObject {
     package var all: Bool?
     package var tags: [String]?
-    package var addVMs: [String]?
-    package var removeVMs: [String]?
+    package var addMachines: [String]?
+    package var removeMachines: [String]?
     package var addGroups: [String]?
     package var removeGroups: [String]?
     package var targets: [String]?
@@ -152,7 +152,7 @@ package struct ChangeBackupPlanRequest: APIObject {
     package var days: [String]?
     package var timeZone: String?
     package var keep: BackupRetentionDocument?
-    package var isOn: Bool?
+    package var isEnabled: Bool?
     package var freeze: Bool?
     package var notify: Bool?
     package var test: Bool?
@@ -165,8 +165,8 @@ package struct ChangeBackupPlanRequest: APIObject {
         [
             Field("all", "Whether the plan has all machines. True empties its lists. If it is absent, a tag in `tags` makes it false."),
             Field("tags", .tagSelector, "The plan has each machine with one of these tags."),
-            Field("addVMs", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan names from now on."),
-            Field("removeVMs", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan no longer names."),
+            Field("addMachines", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan names from now on."),
+            Field("removeMachines", .machineName, count: 0...BackupLimits.namesOfPlan, "The machines that the plan no longer names."),
             Field("addGroups", .groupName, count: 0...BackupLimits.namesOfPlan, "The groups that the plan names from now on."),
             Field("removeGroups", .groupName, count: 0...BackupLimits.namesOfPlan, "The groups that the plan no longer names."),
             Field("targets", .backupName, "All targets."),
@@ -175,7 +175,7 @@ package struct ChangeBackupPlanRequest: APIObject {
             Field("days", .words(BackupSchedule.dayWords), "The days on which the plan runs. Default: all."),
             Field("timeZone", "A time zone such as `Europe/Berlin`. Default: that of the answering server."),
             Field("keep", "The backups that the plan keeps of each machine. Default: 7 daily and 4 weekly ones."),
-            Field("isOn", "Whether the plan runs by itself. Default: true."),
+            Field("isEnabled", "Whether the plan runs by itself. Default: true."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the file systems of each guest. Default: false."),
             Field("notify", "Whether the recipients of alerts get one message after each run."),
             Field("test", "Whether the plan restores each machine once a week, and boots it without a network. Default: false."),

@@ -1,5 +1,5 @@
 package struct ExplanationDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var chosen: String?
     package var blockedReason: String?
     package var remedy: RemedyDocument?
@@ -9,7 +9,7 @@ package struct ExplanationDocument: APIObject {
     package static let schema = SchemaNotes(
         "Explanation", "The server on which a virtual machine would start, and all servers with their scores or refusals.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("chosen", "The name of the server that a start would choose; absent if every server is refused."),
             Field("blockedReason", "The refusal of a start now, whatever the servers are. Absent if there is none."),
             Field("remedy", "The advice that follows `blockedReason`, or the advice if no server can take the unchanged machine."),
@@ -17,8 +17,8 @@ package struct ExplanationDocument: APIObject {
             Field("servers", "All servers: first the candidates, best first, then the refused servers, ordered by name."),
         ])
 
-    package init(machine: String, chosen: String?, blockedReason: String? = nil, servers: [ServerExplanationDocument]) {
-        self.machine = machine
+    package init(vm: String, chosen: String?, blockedReason: String? = nil, servers: [ServerExplanationDocument]) {
+        self.vm = vm
         self.chosen = chosen
         self.blockedReason = blockedReason
         self.servers = servers

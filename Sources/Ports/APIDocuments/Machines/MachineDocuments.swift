@@ -7,7 +7,7 @@ package struct MachineDocument: PageElement {
     package var remedy: RemedyDocument?
     package var intent: String
     package var server: String?
-    package var unmanagedDomains: [MachineCopyDocument]?
+    package var unmanagedDomains: [UnmanagedDomainLocationDocument]?
     package var epoch: UInt64
     package var requirements: RequirementsDocument
     package var preferredServers: [String]
@@ -37,7 +37,7 @@ package struct MachineDocument: PageElement {
     package var cpu: String?
     package var hiddenFeatures: [String]?
     package var processorGaps: [ProcessorGapDocument]?
-    package var hostReach: [MigrationReachDocument]?
+    package var migrationTargets: [MigrationTargetsDocument]?
     package var asksForDisplay: Bool?
     package var firmware: String?
     package var os: String?
@@ -52,7 +52,7 @@ package struct MachineDocument: PageElement {
     package var protection: MachineProtectionDocument?
     package var blockedReason: String?
     package var blockedRemedy: RemedyDocument?
-    package var locked: Bool
+    package var isLocked: Bool
     package var owner: String?
     package var group: String?
 
@@ -123,7 +123,7 @@ package struct MachineDocument: PageElement {
                 "processorGaps",
                 "The servers whose CPUs cannot take the running or suspended guest, if any. Only in the answer about a single machine."),
             Field(
-                "hostReach",
+                "migrationTargets",
                 """
                 The servers after a boot on which the machine could not migrate to all others. Only in the answer about a single machine \
                 that is off with `cpu` `host`, or has that value in its saved change.
@@ -152,7 +152,7 @@ package struct MachineDocument: PageElement {
             Field("protection", "The protection against the failure of its server."),
             Field("blockedReason", "The reason why the machine is off although it should run; absent for every other machine."),
             Field("blockedRemedy", "The advice that follows `blockedReason`. Absent if there is none."),
-            Field("locked", "Whether the machine is locked. `operations` lists what it still allows."),
+            Field("isLocked", "Whether the machine is locked. `operations` lists what it still allows."),
             Field("owner", "The name of the account that the machine belongs to; absent if it belongs to none."),
             Field("group", "The name of the group that shares the machine; absent if there is none."),
         ])
@@ -160,12 +160,12 @@ package struct MachineDocument: PageElement {
     package init(
         name: String, id: UInt64, uuid: String, status: String, cause: String?, intent: String, server: String?, epoch: UInt64,
         requirements: RequirementsDocument, preferredServers: [String], tagCount: Int, task: UInt64?, configuration: String?,
-        operations: [String], unmanagedDomains: [MachineCopyDocument]? = nil, warnings: [ConfigurationWarningDocument]? = nil,
+        operations: [String], unmanagedDomains: [UnmanagedDomainLocationDocument]? = nil, warnings: [ConfigurationWarningDocument]? = nil,
         rules: [String]? = nil,
         savedState: SavedStateDocument? = nil, suspendsTo: SavedStateDocument? = nil, migration: MigrationDocument? = nil,
         leftoversOn: [String]? = nil,
         autostart: Bool = true, startOrder: Int = 5, startDelaySeconds: Int = 0, blockedReason: String? = nil,
-        locked: Bool = false, owner: String? = nil, group: String? = nil
+        isLocked: Bool = false, owner: String? = nil, group: String? = nil
     ) {
         self.name = name
         self.id = id
@@ -192,7 +192,7 @@ package struct MachineDocument: PageElement {
         self.startOrder = startOrder
         self.startDelaySeconds = startDelaySeconds
         self.blockedReason = blockedReason
-        self.locked = locked
+        self.isLocked = isLocked
         self.owner = owner
         self.group = group
     }
@@ -220,12 +220,12 @@ package struct SavedStateDocument: APIObject {
     }
 }
 
-package struct MachineCopyDocument: APIObject {
+package struct UnmanagedDomainLocationDocument: APIObject {
     package var server: String
     package var domain: UInt32
 
     package static let schema = SchemaNotes(
-        "Sighting", "An unmanaged domain of a virtual machine.",
+        "UnmanagedDomainLocation", "An unmanaged domain of a virtual machine.",
         [
             Field("server", "The name of the server that reports the domain."),
             Field("domain", "The domain ID on that server."),

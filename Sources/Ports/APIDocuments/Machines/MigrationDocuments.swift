@@ -43,7 +43,7 @@ package struct MigrateMachineRequest: APIObject {
 }
 
 package struct MigrationCheckDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var from: String
     package var chosen: String?
     package var isLive: Bool
@@ -56,7 +56,7 @@ package struct MigrationCheckDocument: APIObject {
     package static let schema = SchemaNotes(
         "MigrationCheck", "Whether a virtual machine can migrate.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("from", "The current server."),
             Field("chosen", "The server that a migration would choose; absent if there is none."),
             Field(
@@ -73,9 +73,9 @@ package struct MigrationCheckDocument: APIObject {
         ])
 
     package init(
-        machine: String, from: String, chosen: String?, isLive: Bool, blockedReason: String?, servers: [ServerExplanationDocument]
+        vm: String, from: String, chosen: String?, isLive: Bool, blockedReason: String?, servers: [ServerExplanationDocument]
     ) {
-        self.machine = machine
+        self.vm = vm
         self.from = from
         self.chosen = chosen
         self.isLive = isLive

@@ -12,7 +12,7 @@ package struct NextStartDocument: APIObject {
     package var networks: [String] = []
     package var devices: [String]?
     package var configuration: String
-    package var obstacle: String?
+    package var blockedReason: String?
 
     package static let schema = SchemaNotes(
         "NextStart", "The values that a virtual machine will have when its saved change has taken effect.",
@@ -30,7 +30,7 @@ package struct NextStartDocument: APIObject {
             Field("networks", "The network of each interface."),
             Field("devices", .deviceName, "The PCI and USB devices. Absent if there are none."),
             Field("configuration", "The vm.cfg text."),
-            Field("obstacle", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
+            Field("blockedReason", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
         ])
 
     package init(

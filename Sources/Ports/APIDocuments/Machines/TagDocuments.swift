@@ -16,20 +16,20 @@ package struct TagDocument: APIObject {
 }
 
 package struct TagListDocument: PagedDocument {
-    package var machine: String
+    package var vm: String
     package var tags: [TagDocument]
     package var next: String?
 
     package static let schema = SchemaNotes(
         "TagList", "The tags of a virtual machine, ordered by key.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("tags", "The tags of this page."),
             Field("next", "The value of `after` for the following page."),
         ])
 
-    package init(machine: String, tags: [TagDocument], next: String? = nil) {
-        self.machine = machine
+    package init(vm: String, tags: [TagDocument], next: String? = nil) {
+        self.vm = vm
         self.tags = tags
         self.next = next
     }

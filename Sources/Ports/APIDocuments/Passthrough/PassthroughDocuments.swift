@@ -30,7 +30,7 @@ package struct DeviceLocationDocument: APIObject {
     package var address: String
     package var product: String
     package var status: String
-    package var reason: String?
+    package var blockedReason: String?
     package var vm: String?
 
     package static let schema = SchemaNotes(
@@ -41,7 +41,7 @@ package struct DeviceLocationDocument: APIObject {
             Field("address", .deviceAddress, "The PCI address, or the USB port."),
             Field("product", "The vendor and the product that each start expects."),
             Field("status", .words(["in-use", "free", "unavailable", "unknown"]), "`unknown` is for a silent server."),
-            Field("reason", "A sentence about why no guest can get it. Absent if one can."),
+            Field("blockedReason", "A sentence about why no guest can get it. Absent if one can."),
             Field("vm", .machineName, "The machine that uses it. Absent if the reader sees none."),
         ])
 
@@ -76,8 +76,8 @@ package struct ServerDeviceDocument: APIObject {
     package var address: String
     package var product: String
     package var label: String
-    package var obstacle: String?
-    package var reason: String?
+    package var blockedCode: String?
+    package var blockedReason: String?
     package var name: String?
     package var vm: String?
 
@@ -88,8 +88,8 @@ package struct ServerDeviceDocument: APIObject {
             Field("address", .deviceAddress, "The PCI address, or the USB port."),
             Field("product", "The vendor and the product, in hexadecimal."),
             Field("label", "Its class, or the name that the device gives itself."),
-            Field("obstacle", .words(DeviceObstacle.allCases.map(\.rawValue)), "The same as `reason`, for programs."),
-            Field("reason", "A sentence about why no guest can get it. Absent if one can."),
+            Field("blockedCode", .words(DeviceObstacle.allCases.map(\.rawValue)), "The same as `blockedReason`, for programs."),
+            Field("blockedReason", "A sentence about why no guest can get it. Absent if one can."),
             Field("name", .deviceName, "The name of its address in the pool; absent if it has none."),
             Field("vm", .machineName, "The machine that uses it. Absent if the reader sees none."),
         ])

@@ -1,18 +1,18 @@
 import PoolModel
 
-package struct RoomDocument: APIObject {
+package struct FailoverCapacityDocument: APIObject {
     package var mayFail: Bool
-    package var hasRoom: Bool
+    package var hasCapacity: Bool
     package var keepsMajority: Bool
     package var findings: [FindingDocument]
-    package var servers: [ServerRoomDocument]
+    package var servers: [ServerFailoverCapacityDocument]
     package var checkedAt: UInt64
 
     package static let schema = SchemaNotes(
-        "Room", "Whether any one server may fail.",
+        "FailoverCapacity", "Whether any one server may fail.",
         [
-            Field("mayFail", "Whether `hasRoom` and `keepsMajority` are true, and the slots of protected machines work."),
-            Field("hasRoom", "Whether the protected virtual machines of each server would fit on the other servers."),
+            Field("mayFail", "Whether `hasCapacity` and `keepsMajority` are true, and the slots of protected machines work."),
+            Field("hasCapacity", "Whether the protected virtual machines of each server would fit on the other servers."),
             Field("keepsMajority", "Whether a majority of the voters would remain after the failure of any one server."),
             Field("findings", "The reasons why a server may not fail. Empty if `mayFail` is true."),
             Field("servers", "All servers except witnesses, by name."),
@@ -20,10 +20,11 @@ package struct RoomDocument: APIObject {
         ])
 
     package init(
-        mayFail: Bool, hasRoom: Bool, keepsMajority: Bool, findings: [FindingDocument], servers: [ServerRoomDocument], checkedAt: UInt64
+        mayFail: Bool, hasCapacity: Bool, keepsMajority: Bool, findings: [FindingDocument], servers: [ServerFailoverCapacityDocument],
+        checkedAt: UInt64
     ) {
         self.mayFail = mayFail
-        self.hasRoom = hasRoom
+        self.hasCapacity = hasCapacity
         self.keepsMajority = keepsMajority
         self.findings = findings
         self.servers = servers
@@ -51,48 +52,48 @@ package struct FindingDocument: APIObject {
     }
 }
 
-package struct ServerRoomDocument: APIObject {
+package struct ServerFailoverCapacityDocument: APIObject {
     package var name: String
-    package var hasRoom: Bool
+    package var hasCapacity: Bool
     package var isNeededForMajority: Bool
     package var protectedCount: Int
     package var unprotectedCount: Int
-    package var misfitCount: Int
-    package var misfits: [MisfitDocument]
+    package var unplaceableCount: Int
+    package var unplaceable: [UnplaceableMachineDocument]
 
     package static let schema = SchemaNotes(
-        "ServerRoom", "The result of the failure of one server.",
+        "ServerFailoverCapacity", "The result of the failure of one server.",
         [
             Field("name", "The server's name."),
-            Field("hasRoom", "Whether all its protected virtual machines would fit, also those that you do not see."),
+            Field("hasCapacity", "Whether all its protected virtual machines would fit, also those that you do not see."),
             Field("isNeededForMajority", "Whether the pool would have no majority without this server."),
             Field("protectedCount", "The number of its protected virtual machines."),
             Field("unprotectedCount", "The number of its other virtual machines. They would wait for the server."),
-            Field("misfitCount", "The number of protected virtual machines that would not fit."),
-            Field("misfits", "The first 20 of them, in the order of the restart."),
+            Field("unplaceableCount", "The number of protected virtual machines that would not fit."),
+            Field("unplaceable", "The first 20 of them, in the order of the restart."),
         ])
 
     package init(
-        name: String, hasRoom: Bool, isNeededForMajority: Bool, protectedCount: Int, unprotectedCount: Int, misfitCount: Int,
-        misfits: [MisfitDocument]
+        name: String, hasCapacity: Bool, isNeededForMajority: Bool, protectedCount: Int, unprotectedCount: Int, unplaceableCount: Int,
+        unplaceable: [UnplaceableMachineDocument]
     ) {
         self.name = name
-        self.hasRoom = hasRoom
+        self.hasCapacity = hasCapacity
         self.isNeededForMajority = isNeededForMajority
         self.protectedCount = protectedCount
         self.unprotectedCount = unprotectedCount
-        self.misfitCount = misfitCount
-        self.misfits = misfits
+        self.unplaceableCount = unplaceableCount
+        self.unplaceable = unplaceable
     }
 }
 
-package struct MisfitDocument: APIObject {
+package struct UnplaceableMachineDocument: APIObject {
     package var name: String
     package var memoryMiB: Int
     package var cause: String
 
     package static let schema = SchemaNotes(
-        "Misfit", "A protected virtual machine that no other server could take.",
+        "UnplaceableMachine", "A protected virtual machine that no other server could take.",
         [
             Field("name", "The virtual machine's name."),
             Field("memoryMiB", "Its memory."),
@@ -110,7 +111,7 @@ package struct BalanceDocument: APIObject {
     package var servers: [ServerLoadDocument]
     package var moves: [BalanceMoveDocument]
     package var missing: [String]?
-    package var restsBecause: String?
+    package var blockedReason: String?
     package var task: UInt64?
 
     package static let schema = SchemaNotes(
@@ -119,18 +120,18 @@ package struct BalanceDocument: APIObject {
             Field("servers", "The servers that take virtual machines, by name."),
             Field("moves", "The migrations, in their order. Empty if no migration is worthwhile."),
             Field("missing", "The servers that sent no measurements; absent if there are none. Their reservations count instead."),
-            Field("restsBecause", "The reason why an automatic balance would rest now; absent if there is none."),
+            Field("blockedReason", "The reason why an automatic balance would rest now; absent if there is none."),
             Field("task", "The task that carries out the plan; absent if there is none."),
         ])
 
     package init(
-        servers: [ServerLoadDocument], moves: [BalanceMoveDocument], missing: [String]? = nil, restsBecause: String? = nil,
+        servers: [ServerLoadDocument], moves: [BalanceMoveDocument], missing: [String]? = nil, blockedReason: String? = nil,
         task: UInt64? = nil
     ) {
         self.servers = servers
         self.moves = moves
         self.missing = missing
-        self.restsBecause = restsBecause
+        self.blockedReason = blockedReason
         self.task = task
     }
 }
@@ -162,7 +163,7 @@ package struct ServerLoadDocument: APIObject {
 }
 
 package struct BalanceMoveDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var memoryMiB: Int
     package var source: String
     package var target: String
@@ -171,15 +172,15 @@ package struct BalanceMoveDocument: APIObject {
     package static let schema = SchemaNotes(
         "BalanceMove", "One migration of a plan.",
         [
-            Field("machine", "The virtual machine's name."),
+            Field("vm", "The virtual machine's name."),
             Field("memoryMiB", "Its memory."),
             Field("source", "The server that it leaves."),
             Field("target", "The server that receives it."),
             Field("gainPermille", "By how much the higher load of these two servers falls, in thousandths."),
         ])
 
-    package init(machine: String, memoryMiB: Int, source: String, target: String, gainPermille: Int) {
-        self.machine = machine
+    package init(vm: String, memoryMiB: Int, source: String, target: String, gainPermille: Int) {
+        self.vm = vm
         self.memoryMiB = memoryMiB
         self.source = source
         self.target = target

@@ -1,8 +1,8 @@
 /// The endpoints about the room for one failure, and about the balance of the load.
 package enum CapacityAPI {
-    package static var showRoom: Endpoint<NoBody, RoomDocument> {
+    package static var showFailoverCapacity: Endpoint<NoBody, FailoverCapacityDocument> {
         Endpoint(
-            .get, "/v1/pool/room", for: .viewer, "Whether any one server may fail.",
+            .get, "/v1/pool/failover-capacity", for: .viewer, "Whether any one server may fail.",
             """
             The answering server plays the failure of each server, and the restart of its protected virtual machines on the others. It \
             also checks whether a majority of the voters would remain. You get only the virtual machines that you see. In a large and \

@@ -58,20 +58,20 @@ package struct PoolStateDocument: PagedDocument {
 }
 
 package struct MachineTagDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var key: String
     package var value: String
 
     package static let schema = SchemaNotes(
         "MachineTag", "A tag and its virtual machine.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("key", "The tag's key."),
             Field("value", "The tag's value."),
         ])
 
-    package init(machine: String, key: String, value: String) {
-        self.machine = machine
+    package init(vm: String, key: String, value: String) {
+        self.vm = vm
         self.key = key
         self.value = value
     }

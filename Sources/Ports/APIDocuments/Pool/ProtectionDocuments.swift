@@ -112,7 +112,7 @@ package struct AvailabilityDocument: APIObject {
 }
 
 package struct AvailabilitySettingsDocument: APIObject {
-    package var isOn: Bool
+    package var isEnabled: Bool
     package var leaseSeconds: Int
     package var slots: String
     package var slotsPath: String?
@@ -120,14 +120,14 @@ package struct AvailabilitySettingsDocument: APIObject {
     package static let schema = SchemaNotes(
         "HighAvailabilitySettings", "The settings for high availability.",
         [
-            Field("isOn", "Whether the pool protects virtual machines where the conditions are met."),
+            Field("isEnabled", "Whether the pool protects virtual machines where the conditions are met."),
             Field("leaseSeconds", .leaseSeconds, "The length of a lease. Machines start elsewhere about 5 seconds after its end."),
             Field("slots", "The choice of the place where servers renew their leases: `auto`, `none`, a repository, or a device."),
             Field("slotsPath", "The file or the device that has the slots now. Absent if there is none."),
         ])
 
-    package init(isOn: Bool, leaseSeconds: Int, slots: String, slotsPath: String?) {
-        self.isOn = isOn
+    package init(isEnabled: Bool, leaseSeconds: Int, slots: String, slotsPath: String?) {
+        self.isEnabled = isEnabled
         self.leaseSeconds = leaseSeconds
         self.slots = slots
         self.slotsPath = slotsPath
@@ -135,7 +135,7 @@ package struct AvailabilitySettingsDocument: APIObject {
 }
 
 package struct ChangeAvailabilityRequest: APIObject {
-    package var isOn: Bool?
+    package var isEnabled: Bool?
     package var leaseSeconds: Int?
     package var slots: String?
 
@@ -146,7 +146,7 @@ package struct ChangeAvailabilityRequest: APIObject {
         are unprotected until their servers have confirmed it.
         """,
         [
-            Field("isOn", "Whether the pool protects virtual machines where the conditions are met."),
+            Field("isEnabled", "Whether the pool protects virtual machines where the conditions are met."),
             Field("leaseSeconds", .leaseSeconds, "The length of a lease. The profiles are 3 (fast), 10 (normal) and 45 (patient)."),
             Field(
                 "slots", .printable,
@@ -156,8 +156,8 @@ package struct ChangeAvailabilityRequest: APIObject {
                 """),
         ])
 
-    package init(isOn: Bool? = nil, leaseSeconds: Int? = nil, slots: String? = nil) {
-        self.isOn = isOn
+    package init(isEnabled: Bool? = nil, leaseSeconds: Int? = nil, slots: String? = nil) {
+        self.isEnabled = isEnabled
         self.leaseSeconds = leaseSeconds
         self.slots = slots
     }

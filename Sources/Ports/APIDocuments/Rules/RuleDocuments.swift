@@ -8,7 +8,7 @@ package struct RuleDocument: PageElement {
     package var machines: [String]
     package var tags: [String]
     package var members: [RuleMemberDocument]?
-    package var broken: [RuleBreachDocument]
+    package var broken: [RuleViolationDocument]
 
     package static let listKey = "rules"
     package static let schema = SchemaNotes(
@@ -26,7 +26,7 @@ package struct RuleDocument: PageElement {
 
     package init(
         name: String, id: UInt64, kind: String, strength: String, machines: [String], tags: [String], members: [RuleMemberDocument]?,
-        broken: [RuleBreachDocument]
+        broken: [RuleViolationDocument]
     ) {
         self.name = name
         self.id = id
@@ -40,29 +40,29 @@ package struct RuleDocument: PageElement {
 }
 
 package struct RuleMemberDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var server: String?
 
     package static let schema = SchemaNotes(
         "RuleMember", "A virtual machine to which a rule applies, and its server.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("server", "The server of the machine's placement; absent without a placement."),
         ])
 
-    package init(machine: String, server: String?) {
-        self.machine = machine
+    package init(vm: String, server: String?) {
+        self.vm = vm
         self.server = server
     }
 }
 
-package struct RuleBreachDocument: APIObject {
+package struct RuleViolationDocument: APIObject {
     package var server: String
     package var machines: [String]
     package var count: Int
 
     package static let schema = SchemaNotes(
-        "RuleBreach", "A server on which a rule is broken.",
+        "RuleViolation", "A server on which a rule is broken.",
         [
             Field("server", "The server's name."),
             Field("machines", "The first of these machines, ordered by number."),

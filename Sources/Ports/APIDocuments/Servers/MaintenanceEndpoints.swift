@@ -144,17 +144,18 @@ package struct StayingMachineDocument: APIObject {
 
 package struct RebootPlanDocument: APIObject {
     package var servers: [EvacuationPlanDocument]
-    package var obstacles: [RemedyDocument]
+    package var blockedReasons: [RemedyDocument]
 
     package static let schema = SchemaNotes(
         "RebootPlan", "The forecast for a rolling reboot.",
         [
             Field("servers", "The servers in the order of their reboots."),
-            Field("obstacles", "The reasons why the pool would refuse the reboot, each with its advice. Empty if the reboot can begin."),
+            Field(
+                "blockedReasons", "The reasons why the pool would refuse the reboot, each with its advice. Empty if the reboot can begin."),
         ])
 
-    package init(servers: [EvacuationPlanDocument], obstacles: [RemedyDocument]) {
+    package init(servers: [EvacuationPlanDocument], blockedReasons: [RemedyDocument]) {
         self.servers = servers
-        self.obstacles = obstacles
+        self.blockedReasons = blockedReasons
     }
 }

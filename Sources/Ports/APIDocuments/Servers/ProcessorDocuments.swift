@@ -70,12 +70,12 @@ package struct FeatureOfferDocument: APIObject {
         ])
 }
 
-package struct MigrationReachDocument: APIObject {
+package struct MigrationTargetsDocument: APIObject {
     package var server: String
     package var targets: [String]
 
     package static let schema = SchemaNotes(
-        "MigrationReach", "The servers whose CPUs can take a guest that has all CPU features of one server.",
+        "MigrationTargets", "The servers whose CPUs can take a guest that has all CPU features of one server.",
         [
             Field("server", "The server on which the guest boots."),
             Field("targets", "The other servers, ordered by name."),

@@ -128,18 +128,18 @@ package struct ServerDocument: PageElement {
 }
 
 package struct UnmanagedDomainDocument: APIObject {
-    package var machine: String
+    package var vm: String
     package var domain: UInt32
 
     package static let schema = SchemaNotes(
         "UnmanagedDomain", "An unmanaged domain of a virtual machine: the pool did not start it there.",
         [
-            Field("machine", "The name of the virtual machine."),
+            Field("vm", "The name of the virtual machine."),
             Field("domain", "The domain ID on the server."),
         ])
 
-    package init(machine: String, domain: UInt32) {
-        self.machine = machine
+    package init(vm: String, domain: UInt32) {
+        self.vm = vm
         self.domain = domain
     }
 }

@@ -21,7 +21,7 @@ package struct SnapshotDocument: PageElement {
             Field("id", "The snapshot's number."),
             Field("vm", .machineName, "The name of the virtual machine."),
             Field("description", "A text for people."),
-            Field("status", .words(["ready", "making"]), "`making` until its task has ended."),
+            Field("status", .words(["ready", "creating"]), "`creating` until its task has ended."),
             Field("task", "The task that makes the snapshot; absent if it is ready."),
             Field(
                 "consistency", .words(["crash-consistent", "frozen", "powered-off"]),

@@ -72,7 +72,7 @@ package struct ImportDocument: APIObject {
     package var unusableParts: [UnusablePartDocument] = []
     package var notes: [String] = []
     package var commands: [String] = []
-    package var obstacles: [RemedyDocument] = []
+    package var blockedReasons: [RemedyDocument] = []
     package var task: UInt64?
     package var copy: ESXiPackageDocument?
 
@@ -95,7 +95,7 @@ package struct ImportDocument: APIObject {
             Field("unusableParts", "The parts that the machine cannot get. Each one stops the import, unless `leaveOut` has its name."),
             Field("notes", "Sentences about everything that is left out or changed."),
             Field("commands", "The `ovm` commands that enter the addresses of the guest, if `notes` advises that."),
-            Field("obstacles", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
+            Field("blockedReasons", "The reasons why the import would be refused, each with its advice. Only a dry run has any."),
             Field("task", "The task that makes the disks; absent in a dry run, and for a machine without disks."),
             Field("copy", "The package that POST /v1/esxi/copies can fill; absent without `esxi`."),
         ])

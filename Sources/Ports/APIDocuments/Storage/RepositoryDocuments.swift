@@ -20,7 +20,7 @@ package struct RepositoryDocument: PageElement {
     package var portals: [String]?
     package var connections: [StorageConnectionDocument]?
     package var lockedBy: String?
-    package var caveats: [FindingDocument]?
+    package var warnings: [FindingDocument]?
 
     /// Whether an ISO file gets there by a move, instead of an upload.
     package var takesMovedImages: Bool { RepositoryKind(rawValue: kind)?.needsActivation ?? false }
@@ -48,7 +48,7 @@ package struct RepositoryDocument: PageElement {
             Field("portals", "The iSCSI portals of a LUN."),
             Field("connections", "The connections to `source`, of the servers that are up and have tried it."),
             Field("lockedBy", .serverName, "The server that changes the volumes of a LUN at the moment."),
-            Field("caveats", "The work that is slow or risky there. Only the answer that adds the repository has it."),
+            Field("warnings", "The work that is slow or risky there. Only the answer that adds the repository has it."),
         ])
 
     package init(

@@ -89,7 +89,7 @@ package struct StorageOfferDocument: APIObject {
     package var capacityMiB: Int?
     package var paths: Int?
     package var version: String?
-    package var caveats: [String]
+    package var warnings: [String]
 
     package static let schema = SchemaNotes(
         "StorageOffer", "An export, a share, a LUN or a pool of Ceph.",
@@ -101,12 +101,12 @@ package struct StorageOfferDocument: APIObject {
             Field("capacityMiB", "Its size."),
             Field("paths", "The working paths to a LUN."),
             Field("version", "The newest version of NFS that works."),
-            Field("caveats", "The codes of what will be slow or risky there."),
+            Field("warnings", "The codes of what will be slow or risky there."),
         ])
 
     package init(
         address: String, location: String? = nil, content: String, detail: String? = nil, capacityMiB: Int? = nil, paths: Int? = nil,
-        version: String? = nil, caveats: [String]
+        version: String? = nil, warnings: [String]
     ) {
         self.address = address
         self.location = location
@@ -115,7 +115,7 @@ package struct StorageOfferDocument: APIObject {
         self.capacityMiB = capacityMiB
         self.paths = paths
         self.version = version
-        self.caveats = caveats
+        self.warnings = warnings
     }
 }
 

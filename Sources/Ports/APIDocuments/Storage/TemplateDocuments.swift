@@ -28,7 +28,8 @@ package struct TemplateDocument: PageElement {
             Field("id", "The template's number."),
             Field("description", "A text for people."),
             Field(
-                "status", .volumeStatus, "`making` until all its disks are complete, then `ready`. `failed` if a disk could not be made."),
+                "status", .volumeStatus,
+                "`creating` until all its disks are complete, then `ready`. `failed` if a disk could not be made."),
             Field("cause", "A sentence about the cause of a failure; absent if there is none."),
             Field("remedy", "The advice that follows `cause`; absent if there is none."),
             Field("task", "The task that makes its disks; absent if they are complete."),

@@ -35,7 +35,7 @@ enum AlertWords {
         """,
         .alertCheckFails:
             "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|[Run `ovm doctor` there|Check these servers].}",
-        .alertDeliveryFails: "The pool cannot deliver all alerts by {way}. {cause}",
+        .alertDeliveryFails: "The pool cannot deliver all alerts by {channel}. {cause}",
         .alertGuestsCrashed: """
         {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}. => Read the last \
         output of {vm}[: `ovm vm console {vm} --log`].{@vm-console {vm}}
@@ -104,7 +104,7 @@ enum AlertWords {
         => Check its network, and start the servers that are down. If too many servers are lost for good, recover the \
         pool[: `ovm pool recover --help`].
         """,
-        .alertNoRoom: "The pool has no room for the failure of a server. {reason}",
+        .alertNoFailoverCapacity: "The pool has no room for the failure of a server. {reason}",
         .alertNotOpen: """
         The pool has no open alert with this number. The alert about a lost majority cannot be acknowledged or muted. => Look at the open \
         alerts[: `ovm alert ls`].
@@ -151,7 +151,7 @@ enum AlertWords {
         """,
         .alertSendBusy: "Server {server} is busy with other tests of alerts. => Try again in a few seconds.",
         .alertSendFailed: """
-        Server {server} could not send to {way=mail?the mail server|the webhook}. {detail?The answer of curl: {detail}. }=> \
+        Server {server} could not send to {channel=mail?the mail server|the webhook}. {detail?The answer of curl: {detail}. }=> \
         {fault=name?Check the name of the host, and the DNS of the server.}{fault=connection?Check the address, the port and the \
         firewall.}{fault=certificate?Use the name that the certificate has. If your organisation has its own authority, add it to each \
         server with update-ca-certificates.}{fault=tls?Check that the other side offers TLS on this port. A login to a mail server needs \
@@ -170,12 +170,13 @@ enum AlertWords {
         recipients[: `ovm alert set --mail-to ADDRESS`].
         """,
         .alertSendRefused: """
-        {way=mail?The mail server|The webhook} has refused the message of server {server}. Its answer: {detail}. => Check the \
-        {way=mail?sender and the recipients, and whether the mail server needs a login|URL of the webhook. The pool follows no redirect}.
+        {channel=mail?The mail server|The webhook} has refused the message of server {server}. Its answer: {detail}. => Check the \
+        {channel=mail?sender and the recipients, and whether the mail server needs a login|URL of the webhook. \
+        The pool follows no redirect}.
         """,
         .alertSendTimedOut: """
-        Server {server} got no complete answer from {way=mail?the mail system|the webhook} within {seconds} s. => Check the address, the \
-        port and the firewall.
+        Server {server} got no complete answer from {channel=mail?the mail system|the webhook} within {seconds} s. => Check the \
+        address, the port and the firewall.
         """,
         .alertServerCertificateEnds: """
         The certificate of server {server} {days?expires in {days} {days>1?days|day}|has expired}, and its agent could not renew it. => \
@@ -206,7 +207,8 @@ enum AlertWords {
         .alertServerWasFenced: """
         {event} The server is back. => Find the cause in its journal.[ `ovm server show {server}` has the details.]{@server-show {server}}
         """,
-        .alertSettingsChanged: "The settings for alerts were changed. {ways?The pool sends alerts by {ways:and}|The pool sends no alerts}.",
+        .alertSettingsChanged:
+            "The settings for alerts were changed. {channels?The pool sends alerts by {channels:and}|The pool sends no alerts}.",
         .alertsGoNowhere: """
         The pool sends its alerts nowhere. => An administrator can set a recipient or a webhook[: `ovm alert set --help`].
         """,

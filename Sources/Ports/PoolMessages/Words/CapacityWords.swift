@@ -12,10 +12,10 @@ enum CapacityWords {
         .balanceNeedsWholePool: """
         The balance is about all virtual machines, and your account sees only some of them. => Ask a manager of the pool.
         """,
-        .balanceRestsForMaintenance: "Server {server} is in maintenance.",
-        .balanceRestsForServer: "Server {server} does not report to the pool.",
-        .balanceRestsForStarts: "Virtual machines wait for their restart.",
-        .balanceRestsForTask: "Task {task} is moving virtual machines.",
+        .balanceWaitsForMaintenance: "Server {server} is in maintenance.",
+        .balanceWaitsForServer: "Server {server} does not report to the pool.",
+        .balanceWaitsForStarts: "Virtual machines wait for their restart.",
+        .balanceWaitsForTask: "Task {task} is moving virtual machines.",
         .hiddenMachineDoesNotFit: "If {server} fails, a virtual machine of another account does not fit on the other servers.",
         .machineDoesNotFit: """
         If {server} fails, {vm} ({memory}){others? and {others} more do| does} not fit on the other servers. {reason}
@@ -34,14 +34,14 @@ enum CapacityWords {
         `ovm server ls` shows the voters.]
         """,
         .noOtherServerIsAllowed: "No other server is active, or its preferred servers exclude the active ones.",
-        .roomIsLacking: """
-        {cause} => Stop or shrink virtual machines, allow them more servers, or add a server.[ `ovm pool room` shows each server.]
+        .capacityIsLacking: """
+        {cause} => Stop or shrink virtual machines, allow them more servers, or add a server.[ `ovm pool capacity` shows each server.]
         """,
-        .roomWasTaken: """
+        .capacityWasTaken: """
         The pool now lacks room for the failure of one server. {cause} => Stop or shrink virtual machines, or add a server.[ `ovm pool \
-        room` shows each server.]
+        capacity` shows each server.]
         """,
-        .roomWouldBeTaken: """
+        .capacityWouldBeTaken: """
         This request would take away the room for the failure of one server. {cause} => Stop or shrink other virtual machines, or add a \
         server. An administrator can allow such requests[: `ovm pool set --admission warn`].
         """,

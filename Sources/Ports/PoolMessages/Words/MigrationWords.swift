@@ -21,7 +21,7 @@ enum MigrationWords {
         The virtual machine is migrating from server {source} to server {target}. {live?The guest keeps running during the migration|The \
         guest is paused during the migration, because server {source} cannot live-migrate {domainType} guests}.
         """,
-        .migrationBesideInstance: "The machine cannot migrate, because {sighting}.",
+        .migrationBesideInstance: "The machine cannot migrate, because {instance}.",
         .migrationEnded: "The migration of virtual machine {vm} to server {target} {state=cancelled?did not finish|failed}. {cause}",
         .migrationEndedInPlace:
             "The migration to server {target} {state=cancelled?did not finish|failed}, so the machine stays on server {server}. {cause}",

@@ -174,8 +174,8 @@ enum PlacementWords {
         chooses a server again.{@vm-stop {vm}}
         """,
         .resumeAndStopHolder: "=> To free the disk, resume {holder}[ (`ovm vm resume {holder}`)], and then stop it.{@vm-resume {holder}}",
-        .runsOutside: "The virtual machine already runs outside the pool's control, as domain {domain} on server {server}.",
-        .seesInstanceOutside: """
+        .alreadyRunsUnmanaged: "The virtual machine already runs outside the pool's control, as domain {domain} on server {server}.",
+        .seesUnmanagedInstance: """
         cannot start the virtual machine, because another instance of it is running outside the pool's control (domain {domain} on server \
         {server})
         """,
@@ -223,7 +223,7 @@ enum PlacementWords {
         """,
         .tooManyProcessorsForServers:
             "The virtual machine needs {virtualCPUs} virtual CPUs, but no suitable server has room for more than {free}.",
-        .tooMuchMemoryForRoom: "The virtual machine needs {memory} of memory, but no suitable server has room for more than {free}.",
+        .tooMuchMemoryForCapacity: "The virtual machine needs {memory} of memory, but no suitable server has room for more than {free}.",
         .tooMuchMemoryForServers:
             "The virtual machine needs {memory} of memory, but the largest server has only {capacity} for virtual machines.",
         .upgradeXen: """

@@ -84,8 +84,8 @@ enum ServerWords {
         runs outside the pool's control, as domain {domain} on server {server}. => Stop one copy immediately. [`ovm vm stop {vm}`|“Stop”] \
         stops the pool's copy, and `xl shutdown {domain}` on server {server} stops the other.{@vm-stop {vm}}
         """,
-        .machineRunsOutside: "Virtual machine {vm} cannot be {operation:participle}, because {sighting}. => {remedy}",
-        .machineWasSeenOutside: """
+        .machineHasUnmanagedDomain: "Virtual machine {vm} cannot be {operation:participle}, because {instance}. => {remedy}",
+        .unmanagedDomainWasFound: """
         Virtual machine {vm} runs outside the pool's control, as domain {domain} on server {server}. Somebody may have started it with `xl \
         create`. The pool will not start the machine while that domain exists. => Run `xl shutdown {domain}` on server {server}.
         """,
@@ -104,7 +104,7 @@ enum ServerWords {
         .migrateOrStopFirst: "=> Migrate or stop each machine first[: `ovm vm migrate {vm}` or `ovm vm stop {vm}`].{@vm-migrate {vm}}",
         .noMachineLeft: "No virtual machine is left on the server.",
         .noSuchJoinToken: "There is no join token with the ID {token}. => [`ovm pool token ls` lists the join tokens.]{@pool-token-ls}",
-        .outsideCopyStopped: """
+        .unmanagedCopyStopped: """
         A copy of virtual machine {vm} was running outside the pool's control, as domain {domain} on server {server}. That copy has \
         stopped.
         """,

@@ -85,7 +85,7 @@ enum SnapshotWords {
         `ovm disk import`], and attach the imported disk instead.{@disk-import}
         """,
         .snapshotOfUnmanagedDomain: """
-        Virtual machine {vm} also exists outside the pool's control ({sighting}), and may write to its disks there. => Shut that domain \
+        Virtual machine {vm} also exists outside the pool's control ({instance}), and may write to its disks there. => Shut that domain \
         down first.
         """,
         .snapshotResumesMachine: "The pool is resuming the virtual machine.",

@@ -18,7 +18,7 @@ extension PoolClient {
             do { try await Task.sleep(for: .seconds(pause)) } catch { throw .cancelled }
             let result = try await answer(to: question)
             if let session = result?.session { return session }
-            if result?.isTooFast ?? false { pause += Self.slowerSeconds }
+            if result?.slowDown ?? false { pause += Self.slowerSeconds }
         }
         throw .taskFailed(cause: "The login was not confirmed in the browser in time. Run the command again.")
     }

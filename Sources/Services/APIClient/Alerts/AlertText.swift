@@ -22,8 +22,10 @@ package enum AlertText {
                 if alert.endedAt == nil { notes += AlertText.marks(of: alert) }
             }
             guard style.hasHeadings else { return table.text(in: style) }
-            for way in list.ways {
-                if let cause = way.cause { notes.append("The last delivery by \(way.way) has failed. \(cause)".followed(by: way.remedy)) }
+            for channel in list.channels {
+                if let cause = channel.cause {
+                    notes.append("The last delivery by \(channel.channel) has failed. \(cause)".followed(by: channel.remedy))
+                }
             }
             return (list.alerts.isEmpty ? "No alert is open.\n" : table.text(in: style) + (notes.isEmpty ? "" : "\n"))
                 + notes.map { TextTable.printable($0) + "\n" }.joined()
@@ -67,16 +69,17 @@ package enum AlertText {
 
     package static func sentence(of settings: AlertSettingsDocument) -> String {
         let mail = settings.mailTo.isEmpty ? [] : ["to \(settings.mailTo.joined(separator: ", "))"]
-        let ways = mail + (settings.hasWebhook ? ["to the webhook"] : [])
-        guard !ways.isEmpty else { return "The pool sends no alerts. It has no recipient (--mail-to) and no webhook." }
-        return "The pool sends alerts \(ways.joined(separator: " and ")). To try that, run `ovm alert test`."
+        let channels = mail + (settings.hasWebhook ? ["to the webhook"] : [])
+        guard !channels.isEmpty else { return "The pool sends no alerts. It has no recipient (--mail-to) and no webhook." }
+        return "The pool sends alerts \(channels.joined(separator: " and ")). To try that, run `ovm alert test`."
     }
 
     package static func properties(of test: AlertTestDocument) -> PropertyList {
         var list = PropertyList()
-        for way in test.ways {
-            list.add(way.way, status: way.cause.map { "failed, \($0)" } ?? "passed, server \(test.server) has sent a test message.")
-            list.add("", way.remedy?.whole)
+        for channel in test.channels {
+            list.add(
+                channel.channel, status: channel.cause.map { "failed, \($0)" } ?? "passed, server \(test.server) has sent a test message.")
+            list.add("", channel.remedy?.whole)
         }
         return list
     }
@@ -95,6 +98,6 @@ extension AlertSettingsDocument: NamedDocument {
 }
 
 extension AlertTestDocument: NamedDocument {
-    /// The ways that work.
-    package var names: [String] { ways.filter { $0.cause == nil }.map(\.way) }
+    /// The channels that work.
+    package var names: [String] { channels.filter { $0.cause == nil }.map(\.channel) }
 }

@@ -100,14 +100,15 @@ package enum BackupText {
             .init("OPTIONS"), .init("DUE", .right, isWide: true), .init("ALERT AFTER", isWide: true),
         ])
         for plan in plans {
-            let machines: [String] = plan.vms.prefix(4).map { "vm:\($0)" } + (plan.vms.count > 4 ? ["..."] : [])
+            let machines: [String] = plan.machines.prefix(4).map { "vm:\($0)" } + (plan.machines.count > 4 ? ["..."] : [])
             let groups: [String] = plan.groups.map { "group:\($0)" }
             let lists: String = plan.all ? "(all)" : (plan.tags + groups + machines).joined(separator: ",")
             let options: [String?] = [plan.freeze ? "freeze" : nil, plan.test ? "test" : nil, plan.notify ? "notify" : nil]
             let next: String = plan.nextRunAt.map(QuantityText.time) ?? "off"
             let targets: [String] = plan.targets ?? []
             table.add([
-                plan.name, lists, plan.machines.description, schedule(of: plan), retention(of: plan), targets.joined(separator: ","), next,
+                plan.name, lists, plan.machineCount.description, schedule(of: plan), retention(of: plan), targets.joined(separator: ","),
+                next,
                 options.compactMap(\.self).joined(separator: ","), plan.due.description, QuantityText.count(plan.alertAfterHours, "hour"),
             ])
         }
@@ -133,17 +134,17 @@ package enum BackupText {
 
     package static func properties(of plan: BackupPlanDocument) -> PropertyList {
         var list = listing(of: [plan]).table.properties
-        list.add("named vms", plan.vms)
+        list.add("named vms", plan.machines)
         list.add("test text", plan.testText)
         list.add("test timeout", plan.testTimeoutSeconds.map { QuantityText.duration(seconds: Int64($0)) })
         return list
     }
 
     package static func sentence(of plan: BackupPlanDocument) -> String {
-        let what = "\(QuantityText.count(plan.machines, "virtual machine")) to \(plan.targets?.joined(separator: " and ") ?? "")"
-        guard plan.isOn else { return "The plan \(plan.name) is off. To switch it on, run `ovm backup plan set \(plan.name) --on`." }
+        let what = "\(QuantityText.count(plan.machineCount, "virtual machine")) to \(plan.targets?.joined(separator: " and ") ?? "")"
+        guard plan.isEnabled else { return "The plan \(plan.name) is off. To switch it on, run `ovm backup plan set \(plan.name) --on`." }
         let advice =
-            plan.machines == 0
+            plan.machineCount == 0
             ? "The pool alerts until the plan selects a machine." : "To run it now: `ovm backup plan run \(plan.name)`."
         return "The plan \(plan.name) backs up \(what), \(schedule(of: plan)), and keeps \(retention(of: plan)). \(advice)"
     }

@@ -10,10 +10,10 @@ package enum ExplanationText {
             mark: explanation.blockedReason == nil ? "chosen" : "best for a later start")
         if let blockedReason = explanation.blockedReason?.followed(by: explanation.remedy) {
             table.note =
-                "\(blockedReason) The table compares the servers for a later start of \(explanation.machine)."
+                "\(blockedReason) The table compares the servers for a later start of \(explanation.vm)."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, for the reasons in the table."
-            table.note = "\(explanation.machine) \(verdict)" + (explanation.remedy.map { " \($0.whole)" } ?? "")
+            table.note = "\(explanation.vm) \(verdict)" + (explanation.remedy.map { " \($0.whole)" } ?? "")
         }
         let gaps = (explanation.processorGaps ?? []).map { " The running guest cannot migrate \(ProcessorText.line(of: $0))." }
         table.note = (table.note ?? "") + gaps.joined()
@@ -42,17 +42,17 @@ package enum ExplanationText {
 
     private static func verdict(of check: MigrationCheckDocument) -> String {
         if let blockedReason = check.blockedReason?.followed(by: check.remedy) {
-            return "\(check.machine) cannot migrate now. \(blockedReason)"
+            return "\(check.vm) cannot migrate now. \(blockedReason)"
         }
         guard let chosen = check.chosen else {
             // A suitable server is not chosen only if the operator has asked for another one.
             let cause =
                 check.servers.contains { $0.refusal == nil }
                 ? " to the requested server, for the reason in the table." : ", for the reasons in the table."
-            return "\(check.machine) cannot migrate\(cause)" + (check.remedy.map { " \($0.whole)" } ?? "")
+            return "\(check.vm) cannot migrate\(cause)" + (check.remedy.map { " \($0.whole)" } ?? "")
         }
         return """
-            \(check.machine) can migrate from \(check.from) to \(chosen)\
+            \(check.vm) can migrate from \(check.from) to \(chosen)\
             \(check.isLive ? " while it runs" : ", but the guest would be paused for the whole migration").\
             \(disks(of: check).map { " \($0)" } ?? "")
             """
@@ -60,7 +60,7 @@ package enum ExplanationText {
 
     private static func disks(of check: MigrationCheckDocument) -> String? {
         guard let repository = check.repository else { return nil }
-        return "These disks of \(check.machine) go along to repository \(repository): \((check.disks ?? []).joined(separator: ", "))."
+        return "These disks of \(check.vm) go along to repository \(repository): \((check.disks ?? []).joined(separator: ", "))."
     }
 
     /// - Parameter mark: the reason in the row of the chosen server.

@@ -46,7 +46,7 @@ package enum MachineText {
         list.add("status", status: status(of: machine))
         list.add("cause", machine.wholeCause)
         list.add("not started yet", machine.wholeBlockedReason)
-        if machine.locked {
+        if machine.isLocked {
             list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
         }
         list.add("wanted", machine.intent)
@@ -168,7 +168,7 @@ package enum MachineText {
         if later.devices != needs.devices { changes.append(PassthroughText.change(to: later.devices ?? [])) }
         let rest = later.configuration == machine.configuration ? "no difference any more" : "an edited vm.cfg"
         let list = changes.isEmpty ? rest : changes.joined(separator: ", ")
-        return later.obstacle.map { "\(list). A reboot would not apply it now: \($0)" } ?? list
+        return later.blockedReason.map { "\(list). A reboot would not apply it now: \($0)" } ?? list
     }
 
     private static func configurationChanges(by request: ChangeMachineRequest, of machine: MachineDocument) -> [String] {
@@ -251,7 +251,7 @@ package enum MachineText {
         } else if machine.blockedReason != nil {
             words.append("waiting to start")
         }
-        if machine.locked { words.append("locked") }
+        if machine.isLocked { words.append("locked") }
         return words.joined(separator: ", ")
     }
 

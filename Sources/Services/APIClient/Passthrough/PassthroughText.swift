@@ -16,7 +16,7 @@ package enum PassthroughText {
     package static func table(ofServer server: ServerDevicesDocument) -> TextTable {
         var table = TextTable([.init("BUS"), .init("ADDRESS"), .init("PRODUCT"), .init("LABEL"), .init("NAME"), .init("STATUS")])
         for device in server.devices {
-            let status: String = device.reason ?? device.vm.map { "used by \($0)" } ?? "free"
+            let status: String = device.blockedReason ?? device.vm.map { "used by \($0)" } ?? "free"
             table.add([device.bus, device.address, device.product, device.label, device.name ?? "", status])
         }
         return table
@@ -43,7 +43,7 @@ package enum PassthroughText {
 
     private static func line(of location: DeviceLocationDocument) -> String {
         let user = location.vm.map { " (\($0))" } ?? ""
-        let reason = location.reason.map { ". \($0)" } ?? ""
+        let reason = location.blockedReason.map { ". \($0)" } ?? ""
         return "\(location.server): \(location.bus) \(location.address), product \(location.product), \(location.status)\(user)\(reason)"
     }
 }

@@ -5,7 +5,7 @@ package enum CapacityText {
     /// The answer to "may one server fail?", then one line for each reason.
     ///
     /// - Parameter known: a reason that the reader has just read.
-    package static func verdict(of room: RoomDocument, without known: String? = nil) -> [String] {
+    package static func verdict(of room: FailoverCapacityDocument, without known: String? = nil) -> [String] {
         let unprotected = room.servers.reduce(0) { $0 + $1.unprotectedCount }
         let note = unprotected == 0 ? "" : " (\(QuantityText.count(unprotected, "virtual machine")) without protection would wait for it)"
         let findings = room.findings.filter { $0.cause != known }
@@ -13,24 +13,25 @@ package enum CapacityText {
         return [room.mayFail ? "yes" + note : refusal] + findings.map { $0.cause.followed(by: $0.remedy) }
     }
 
-    package static func report(of room: RoomDocument) -> CapacityReport {
+    package static func report(of room: FailoverCapacityDocument) -> CapacityReport {
         var servers = TextTable([
             .init("IF THIS FAILS"), .init("MAJORITY"), .init("PROTECTED", .right), .init("WITHOUT ROOM", .right),
             .init("UNPROTECTED", .right),
         ])
-        var misfits = TextTable([.init("VM"), .init("MEMORY", .right), .init("ON"), .init("WHY IT DOES NOT FIT")])
+        var unplaceable = TextTable([.init("VM"), .init("MEMORY", .right), .init("ON"), .init("WHY IT DOES NOT FIT")])
         for server in room.servers {
             servers.add([
                 server.name, server.isNeededForMajority ? "lost" : "remains", String(server.protectedCount),
-                server.hasRoom || server.misfitCount > 0 ? String(server.misfitCount) : "of others", String(server.unprotectedCount),
+                server.hasCapacity || server.unplaceableCount > 0 ? String(server.unplaceableCount) : "of others",
+                String(server.unprotectedCount),
             ])
-            for misfit in server.misfits {
-                misfits.add([misfit.name, QuantityText.memory(mebibytes: misfit.memoryMiB), server.name, misfit.cause])
+            for machine in server.unplaceable {
+                unplaceable.add([machine.name, QuantityText.memory(mebibytes: machine.memoryMiB), server.name, machine.cause])
             }
         }
         let lines = verdict(of: room)
         return CapacityReport(
-            tables: room.servers.allSatisfy(\.misfits.isEmpty) ? [servers] : [servers, misfits],
+            tables: room.servers.allSatisfy(\.unplaceable.isEmpty) ? [servers] : [servers, unplaceable],
             sentences: ["One server may fail: \(lines[0])."] + lines.dropFirst())
     }
 
@@ -45,7 +46,7 @@ package enum CapacityText {
         var moves = TextTable([.init("VM"), .init("MEMORY", .right), .init("FROM"), .init("TO"), .init("GAIN", .right)])
         for move in balance.moves {
             let gain = QuantityText.count((move.gainPermille + 5) / 10, "point")
-            moves.add([move.machine, QuantityText.memory(mebibytes: move.memoryMiB), move.source, move.target, gain])
+            moves.add([move.vm, QuantityText.memory(mebibytes: move.memoryMiB), move.source, move.target, gain])
         }
         var sentences = (balance.missing ?? []).map { "Server \($0) has sent no measurements, so its reservations count instead." }
         if balance.moves.isEmpty {
@@ -75,14 +76,14 @@ package struct CapacityReport: StyledText {
     }
 }
 
-/// The output of `ovm pool status`: the keys of the pool, `alerts` and `room`.
+/// The output of `ovm pool status`: the keys of the pool, `alerts` and `failoverCapacity`.
 package struct PoolStatusDocument: NamedDocument {
     package let pool: Answered<PoolDocument>
     package let alerts: [AlertDocument]
     /// Nil if the answering server is too old to check it.
-    package let room: RoomDocument?
+    package let room: FailoverCapacityDocument?
 
-    private enum Key: String, CodingKey { case alerts, room }
+    private enum Key: String, CodingKey { case alerts, failoverCapacity }
 
     package var names: [String] { pool.names }
 
@@ -90,7 +91,7 @@ package struct PoolStatusDocument: NamedDocument {
         try pool.encode(to: encoder)
         var container = encoder.container(keyedBy: Key.self)
         try container.encode(alerts, forKey: .alerts)
-        try container.encodeIfPresent(room, forKey: .room)
+        try container.encodeIfPresent(room, forKey: .failoverCapacity)
     }
 }
 
@@ -99,7 +100,7 @@ extension PoolClient {
         let pool = try await pool()
         let alerts = try await call(AlertAPI.listAlerts).alerts
         do throws(ClientError) {
-            return PoolStatusDocument(pool: pool, alerts: alerts, room: try await call(CapacityAPI.showRoom))
+            return PoolStatusDocument(pool: pool, alerts: alerts, room: try await call(CapacityAPI.showFailoverCapacity))
         } catch {
             guard case .problem(let problem) = error, problem.kind == .notFound else { throw error }
             return PoolStatusDocument(pool: pool, alerts: alerts, room: nil)
@@ -107,11 +108,11 @@ extension PoolClient {
     }
 }
 
-extension RoomDocument: NamedDocument {
+extension FailoverCapacityDocument: NamedDocument {
     /// The servers that may not fail.
-    package var names: [String] { servers.filter { !$0.hasRoom || $0.isNeededForMajority }.map(\.name) }
+    package var names: [String] { servers.filter { !$0.hasCapacity || $0.isNeededForMajority }.map(\.name) }
 }
 
 extension BalanceDocument: NamedDocument {
-    package var names: [String] { moves.map(\.machine) }
+    package var names: [String] { moves.map(\.vm) }
 }

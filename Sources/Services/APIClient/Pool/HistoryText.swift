@@ -42,7 +42,7 @@ package enum HistoryText {
 
     private static func table(of documents: [MachineTagDocument]) -> TextTable {
         var tags = TextTable([.init("TAG OF"), .init("KEY"), .init("VALUE")])
-        for tag in documents { tags.add([tag.machine, tag.key, tag.value]) }
+        for tag in documents { tags.add([tag.vm, tag.key, tag.value]) }
         return tags
     }
 

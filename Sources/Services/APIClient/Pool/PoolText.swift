@@ -9,7 +9,9 @@ package enum PoolText {
         down. More than half of the voting servers must be running. If too many are lost for good, read `ovm pool recover --help`.
         """
 
-    package static func properties(of answered: Answered<PoolDocument>, room: RoomDocument?, alerts: [AlertDocument]) -> PropertyList {
+    package static func properties(of answered: Answered<PoolDocument>, room: FailoverCapacityDocument?, alerts: [AlertDocument])
+        -> PropertyList
+    {
         let pool = answered.document
         var list = PropertyList()
         list.add("pool", "\(pool.name) (\(pool.id))")

@@ -37,7 +37,7 @@ package enum ProtectionText {
 
     static func add(_ settings: AvailabilitySettingsDocument, to list: inout PropertyList) {
         let profile = LeaseProfile.allCases.first { $0.milliseconds / 1_000 == settings.leaseSeconds }
-        list.add("high availability", settings.isOn ? "on" : "off")
+        list.add("high availability", settings.isEnabled ? "on" : "off")
         list.add("lease", "\(settings.leaseSeconds)s" + (profile.map { " (\($0.rawValue))" } ?? ""))
         list.add("lease slots", settings.slots + (settings.slotsPath.flatMap { $0 == settings.slots ? nil : " (\($0))" } ?? ""))
     }

@@ -22,7 +22,7 @@ package enum RuleText {
         list.add("machines", rule.machines)
         list.add("tags", rule.tags)
         let members = rule.members ?? []
-        list.add("members", members.map { member in member.machine + (member.server.map { " on \($0)" } ?? "") })
+        list.add("members", members.map { member in member.vm + (member.server.map { " on \($0)" } ?? "") })
         list.add("broken by", rule.broken.map(text(of:)))
         return list
     }
@@ -46,7 +46,7 @@ package enum RuleText {
     }
 
     /// `web01, web02 and web03 on alpha`
-    private static func text(of breach: RuleBreachDocument) -> String {
+    private static func text(of breach: RuleViolationDocument) -> String {
         let more = breach.count > breach.machines.count ? ["\(breach.count - breach.machines.count) more"] : []
         let names = breach.machines + more
         let list = names.count > 1 ? "\(names.dropLast().joined(separator: ", ")) and \(names[names.count - 1])" : names.joined()

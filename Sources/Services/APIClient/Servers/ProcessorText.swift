@@ -30,7 +30,7 @@ enum ProcessorText {
 
     /// Sentences about the servers to which a machine with `--cpu host` can migrate after its next boot.
     static func reach(of machine: MachineDocument) -> [String] {
-        guard let limits = machine.hostReach else { return [] }
+        guard let limits = machine.migrationTargets else { return [] }
         guard !limits.isEmpty else { return ["The CPUs of the present servers do not limit its migrations."] }
         return limits.map { limit in
             let result = limit.targets.isEmpty ? "cannot migrate" : "can migrate only to \(limit.targets.joined(separator: ", "))"

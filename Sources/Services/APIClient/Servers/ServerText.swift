@@ -62,7 +62,7 @@ package enum ServerText {
                 "", "\(machine.name) (\(machine.status))" + (machine.blockedReason.map { " cannot move to another server. \($0)" } ?? ""))
         }
         list.add(
-            "unmanaged domains", (server.unmanagedDomains ?? []).map { "\($0.machine) (domain \($0.domain)): not started by the pool" })
+            "unmanaged domains", (server.unmanagedDomains ?? []).map { "\($0.vm) (domain \($0.domain)): not started by the pool" })
         if !isLost(server) { list.add("free", text(of: server.free)) }
         if let missing = server.overcommittedMiB {
             let excess = QuantityText.memory(mebibytes: missing)

@@ -39,7 +39,7 @@ extension PoolClient {
             guard let present = try await visibleVolume(request.name), present.kind == request.kind ?? "disk" else { throw error }
             switch present.status {
             // The content of an uploaded file is compared. Nobody knows where the content of another volume comes from.
-            case "making" where request.upload != nil: return present
+            case "creating" where request.upload != nil: return present
             case "ready" where acceptsComplete: return present
             case "failed":
                 // Nothing but the name is left of the failed attempt.

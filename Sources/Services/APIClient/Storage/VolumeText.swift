@@ -67,7 +67,7 @@ package enum VolumeText {
 
     /// The status of a volume or a template, as words after "is".
     static func phrase(ofStatus status: String) -> String {
-        ["making": "being created", "resizing": "being resized", "moving": "being moved", "deleting": "being deleted"][status] ?? status
+        ["creating": "being created", "resizing": "being resized", "moving": "being moved", "deleting": "being deleted"][status] ?? status
     }
 
     /// The command that deletes a volume.

@@ -50,7 +50,7 @@ package struct VolumeUpload: Sendable {
             do {
                 let present = try await client.volume(volume)
                 try Self.require(digest, of: present)
-                guard present.status == "making" else { return present }
+                guard present.status == "creating" else { return present }
                 try await advance(present, isSent: arrived == file.length) { step in
                     if case .sending(let count) = step {
                         arrived = count
@@ -105,7 +105,7 @@ package struct VolumeUpload: Sendable {
     /// Refuses the volume of another file. The name can pass to such a volume at any time, but the address of an upload cannot.
     private static func require(_ digest: String, of volume: VolumeDocument) throws(ClientError) {
         guard volume.sha256 != digest else { return }
-        if volume.status == "making" {
+        if volume.status == "creating" {
             let cancelling = volume.task.map { " If nobody needs the unfinished file, run `ovm task cancel \($0)` to free the name." } ?? ""
             throw .badRequest(
                 cause: """

@@ -14,7 +14,7 @@ enum StatusColour {
     private static func colour(of status: Substring) -> String? {
         switch status {
         case "Running", "active", "done", "unused", "ready", "good", "passed": green
-        case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "making", "resizing", "deleting",
+        case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "creating", "resizing", "deleting",
             "moving", "preparing", "warning":
             yellow
         case "Error", "Unknown", "Frozen", "unreachable", "blocked", "dead", "fenced", "failed", "missing", "overdue", "critical": red

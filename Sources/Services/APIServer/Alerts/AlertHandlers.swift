@@ -29,7 +29,8 @@ struct AlertHandlers: Handlers {
             let ended = wantsAll ? all.filter { !$0.isOpen }.sorted { ($0.endedAt ?? .zero, $0.id) > ($1.endedAt ?? .zero, $1.id) } : []
             return AlertListDocument(
                 alerts: (open + ended).map { AlertDocument($0, state) },
-                ways: state.alertSettings.ways.map { AlertWayDocument($0, failure: state.alertFailures[$0]) }, mayHandle: mayHandle)
+                channels: state.alertSettings.channels.map { AlertChannelDocument($0, failure: state.alertFailures[$0]) },
+                mayHandle: mayHandle)
         }
     }
 
@@ -83,8 +84,8 @@ struct AlertHandlers: Handlers {
         let read = try await reads.look(request, .stale) { state, context throws(APIRefusal) in state.nameOfServer(context.answeredBy) }
         let results = await api.alerts?.test() ?? []
         guard !results.isEmpty else { throw APIRefusal(.conflict, .alertsGoNowhere) }
-        let ways = results.map { AlertWayDocument($0.way, failure: $0.failure) }
-        return Reply(AlertTestDocument(server: read.document?.text ?? "", ways: ways), read)
+        let channels = results.map { AlertChannelDocument($0.channel, failure: $0.failure) }
+        return Reply(AlertTestDocument(server: read.document?.text ?? "", channels: channels), read)
     }
 
     private static let settings: View<AlertSettingsDocument> = { state, _ throws(APIRefusal) in
@@ -100,11 +101,13 @@ struct AlertHandlers: Handlers {
 
     static func metrics(of state: PoolView) -> [MetricTable] {
         let alerts = state.alerts(withEnded: true)
-        var (bySeverity, byWay) = (MetricTable(open), MetricTable(unsent))
+        var (bySeverity, byChannel) = (MetricTable(open), MetricTable(unsent))
         for severity in AlertSeverity.allCases {
             bySeverity.add(alerts.count { $0.isOpen && $0.cause.severity == severity }, MetricLabel("severity", severity.rawValue))
         }
-        for way in AlertWay.allCases { byWay.add(alerts.count { $0.unsent.contains(way) }, MetricLabel("way", way.rawValue)) }
+        for channel in AlertChannel.allCases {
+            byChannel.add(alerts.count { $0.unsent.contains(channel) }, MetricLabel("channel", channel.rawValue))
+        }
         var list = MetricTable(listed)
         for alert in alerts where alert.isOpen {
             let cause = alert.cause
@@ -113,12 +116,12 @@ struct AlertHandlers: Handlers {
                 MetricLabel("code", cause.message.code), MetricLabel("object", cause.object?.name ?? ""),
                 MetricLabel("state", alert.muted != nil ? "muted" : alert.acknowledged != nil ? "acknowledged" : "open"))
         }
-        return [list, bySeverity, byWay]
+        return [list, bySeverity, byChannel]
     }
 
     private static let listed = MetricFamily("ovm_alert", .gauge, "1 for each open alert of the pool")
     private static let open = MetricFamily("ovm_alerts_open", .gauge, "Open alerts of the pool, by severity")
-    private static let unsent = MetricFamily("ovm_alerts_unsent", .gauge, "Alerts that the pool has yet to send, by way")
+    private static let unsent = MetricFamily("ovm_alerts_unsent", .gauge, "Alerts that the pool has yet to send, by channel")
 }
 
 extension AlertDocument {
@@ -137,9 +140,9 @@ extension AlertDocument {
     }
 }
 
-extension AlertWayDocument {
-    fileprivate init(_ way: AlertWay, failure: Message?) {
+extension AlertChannelDocument {
+    fileprivate init(_ channel: AlertChannel, failure: Message?) {
         let shown = failure?.shown
-        self.init(way: way.rawValue, cause: shown?.sentence, code: failure?.code, remedy: shown?.remedy)
+        self.init(channel: channel.rawValue, cause: shown?.sentence, code: failure?.code, remedy: shown?.remedy)
     }
 }

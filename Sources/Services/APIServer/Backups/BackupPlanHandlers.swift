@@ -48,12 +48,12 @@ struct BackupPlanHandlers: Handlers {
             targets: targets.count == 1 ? targets : [], retention: BackupRetention(daily: 7, weekly: 4))
         var change = ChangeBackupPlanRequest()
         change.tags = wanted.tags
-        change.addVMs = wanted.vms
+        change.addMachines = wanted.machines
         change.addGroups = wanted.groups
-        change.all = wanted.all ?? [wanted.tags, wanted.vms ?? [], wanted.groups ?? []].allSatisfy(\.isEmpty)
+        change.all = wanted.all ?? [wanted.tags, wanted.machines ?? [], wanted.groups ?? []].allSatisfy(\.isEmpty)
         change.targets = wanted.targets
         change.keep = wanted.keep
-        change.isOn = wanted.isOn
+        change.isEnabled = wanted.isEnabled
         change.notify = wanted.notify
         change.at = wanted.at
         change.everyHours = wanted.everyHours
@@ -145,7 +145,7 @@ struct BackupPlanHandlers: Handlers {
             plan.retention = BackupRetention(
                 last: keep.last ?? 0, daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0)
         }
-        (plan.isOn, plan.freezes) = (change.isOn ?? plan.isOn, change.freeze ?? plan.freezes)
+        (plan.isOn, plan.freezes) = (change.isEnabled ?? plan.isOn, change.freeze ?? plan.freezes)
         plan.notifies = change.notify ?? plan.notifies
         if let hours = change.alertAfterHours { plan.alertAfterHours = hours == 0 ? nil : hours }
         // A setting of the test switches it on.
@@ -176,11 +176,11 @@ struct BackupPlanHandlers: Handlers {
             name: plan.name.text, tags: plan.tags.map(\.description),
             at: [schedule.minuteOfDay / 60, schedule.minuteOfDay % 60].map { String($0 + 100).dropFirst() }.joined(separator: ":"),
             everyHours: schedule.everyHours, days: (0..<7).filter { schedule.days >> $0 & 1 == 1 }.map { BackupSchedule.dayWords[$0] },
-            timeZone: schedule.timeZone, keep: keep, isOn: plan.isOn, freeze: plan.freezes, test: plan.restoreTest != nil,
-            alertAfterHours: plan.mostAgeHours, machines: counts.machines, due: counts.due)
+            timeZone: schedule.timeZone, keep: keep, isEnabled: plan.isOn, freeze: plan.freezes, test: plan.restoreTest != nil,
+            alertAfterHours: plan.mostAgeHours, machineCount: counts.machines, due: counts.due)
         document.all = plan.isForAll
         document.notify = plan.notifies
-        document.vms = plan.machines.compactMap { state.machine(withUUID: $0)?.name.text }.sorted()
+        document.machines = plan.machines.compactMap { state.machine(withUUID: $0)?.name.text }.sorted()
         document.groups = state.groups.values.filter { plan.groups.contains($0.id) }.map(\.name.text).sorted()
         document.targets = showsTargets ? plan.targets.map(\.text) : nil
         (document.testText, document.testTimeoutSeconds) = (plan.restoreTest?.consoleText, plan.restoreTest?.timeoutSeconds)

@@ -11,7 +11,7 @@ import PoolViews
 /// The room for one failure, and the balance of the load.
 struct CapacityHandlers: Handlers {
     static let routes = [
-        Route(CapacityAPI.showRoom, showRoom),
+        Route(CapacityAPI.showFailoverCapacity, showFailoverCapacity),
         Route(CapacityAPI.showBalance, showBalance),
         Route(CapacityAPI.applyBalance, applyBalance),
         Route(CapacityAPI.showMachineLoads, showMachineLoads),
@@ -19,12 +19,12 @@ struct CapacityHandlers: Handlers {
 
     let api: PoolAPI
 
-    func showRoom(_ request: APIRequest) async throws(APIRefusal) -> Reply<RoomDocument> {
+    func showFailoverCapacity(_ request: APIRequest) async throws(APIRefusal) -> Reply<FailoverCapacityDocument> {
         let consistency = try RequestValues.consistency(of: request)
         let read = try await look(request, consistency)
         let (state, context) = read.document
         let room = await api.capacity.room(in: state)
-        let document = RoomDocument(state.shown(room.result), at: room.index, state, voters: context.voters)
+        let document = FailoverCapacityDocument(state.shown(room.result), at: room.index, state, voters: context.voters)
         return Reply(document, read, consistency)
     }
 
@@ -75,22 +75,22 @@ struct CapacityHandlers: Handlers {
     }
 }
 
-extension RoomDocument {
+extension FailoverCapacityDocument {
     init(_ room: FailureRoom, at index: LogIndex, _ state: PoolView, voters: [ServerID]) {
         let needed = state.serversThatTheMajorityNeeds(voters: voters)
         let majority: Message = voters.count < 3 ? .majorityHasTooFewVoters(servers: needed) : .majorityNeedsServers(servers: needed)
         let servers = room.servers.map { server in
-            ServerRoomDocument(
-                name: server.name.text, hasRoom: server.hasRoom, isNeededForMajority: needed.contains(server.name),
-                protectedCount: server.protected.count, unprotectedCount: server.unprotected.count, misfitCount: server.misfits.count,
-                misfits: server.misfits.prefix(20).map {
-                    MisfitDocument(name: $0.name.text, memoryMiB: $0.memory.count, cause: $0.reason.advice.text)
+            ServerFailoverCapacityDocument(
+                name: server.name.text, hasCapacity: server.hasRoom, isNeededForMajority: needed.contains(server.name),
+                protectedCount: server.protected.count, unprotectedCount: server.unprotected.count, unplaceableCount: server.misfits.count,
+                unplaceable: server.misfits.prefix(20).map {
+                    UnplaceableMachineDocument(name: $0.name.text, memoryMiB: $0.memory.count, cause: $0.reason.advice.text)
                 })
         }
         let slots = state.obstacleToFencing
         let shortage = state.shortage(in: room)
         self.init(
-            mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasRoom: room.hasRoom, keepsMajority: needed.isEmpty,
+            mayFail: room.hasRoom && needed.isEmpty && slots == nil, hasCapacity: room.hasRoom, keepsMajority: needed.isEmpty,
             findings: [needed.isEmpty ? nil : majority, slots, shortage].compactMap { $0.map(FindingDocument.init) }, servers: servers,
             checkedAt: index.number)
     }
@@ -106,8 +106,8 @@ extension BalanceDocument {
             },
             moves: balance.plan.moves.map {
                 BalanceMoveDocument(
-                    machine: $0.name.text, memoryMiB: $0.memory.count, source: $0.sourceName.text, target: $0.targetName.text,
+                    vm: $0.name.text, memoryMiB: $0.memory.count, source: $0.sourceName.text, target: $0.targetName.text,
                     gainPermille: $0.gain)
-            }, missing: balance.missing.isEmpty ? nil : balance.missing, restsBecause: state.reasonAgainstBalance?.advice.text)
+            }, missing: balance.missing.isEmpty ? nil : balance.missing, blockedReason: state.reasonAgainstBalance?.advice.text)
     }
 }

@@ -93,7 +93,7 @@ struct ESXiHandlers: Handlers {
                     obstacles.append(ImportHandlers.explained(APIRefusal(refusal)))
                 }
             }
-            document.obstacles = obstacles.map { $0.problem.advice }
+            document.blockedReasons = obstacles.map { $0.problem.advice }
             document.copy = ESXiPackageDocument(package: name, bytes: source.bytes, outdated: outdated.map { $0.name.text }.sorted())
             return document
         }

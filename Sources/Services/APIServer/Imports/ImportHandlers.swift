@@ -26,8 +26,8 @@ struct ImportHandlers: Handlers {
         var document = plan.document
         guard wanted.dryRun != true else {
             let refusal = try await writes.refusal(of: .createMachine(definition), for: request)
-            document.obstacles = plan.obstacles.map { $0.problem.advice }
-            if let refusal { document.obstacles.append(Self.explained(refusal).problem.advice) }
+            document.blockedReasons = plan.obstacles.map { $0.problem.advice }
+            if let refusal { document.blockedReasons.append(Self.explained(refusal).problem.advice) }
             return Reply(document, read)
         }
         if let obstacle = plan.obstacles.first { throw obstacle }

@@ -40,7 +40,7 @@ struct MigrationHandlers: Handlers {
             }
             let explanation = ExplanationDocument(machine, outlook.decision)
             var check = MigrationCheckDocument(
-                machine: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
+                vm: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
                 blockedReason: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)

@@ -70,6 +70,6 @@ extension TagListDocument {
     init(_ machine: VirtualMachine, prefix: String, _ page: ListPage<TagKey>) {
         let (keys, next) = page.cut(machine.tags.keys.filter { $0.text.utf8.starts(with: prefix.utf8) }) { $0 }
         self.init(
-            machine: machine.name.text, tags: keys.map { TagDocument(key: $0.text, value: machine.tags[$0] ?? "") }, next: next?.text)
+            vm: machine.name.text, tags: keys.map { TagDocument(key: $0.text, value: machine.tags[$0] ?? "") }, next: next?.text)
     }
 }

@@ -32,7 +32,7 @@ enum OpenAPIExample {
         case .integer, .number: return JSONValue(numbers[path] ?? numbers[property] ?? 1)
         case .whole(let range): return JSONValue(min(max(numbers[path] ?? numbers[property] ?? 1, range.lowerBound), range.upperBound))
         case .oneOf(let allowed): return JSONValue(numbers[property] ?? allowed.first ?? 1)
-        case .boolean: return .boolean(!["inMaintenance", "force", "locked"].contains(property) && path != "BackupPlan.all")
+        case .boolean: return .boolean(!["inMaintenance", "force", "isLocked"].contains(property) && path != "BackupPlan.all")
         case .nullable(let inner): return value(of: inner, called: path)
         case .list(let element, _): return [value(of: element, called: path)]
         case .map(keys: .form(let keys), let values): return [keys.example: value(of: values, called: path)]
@@ -46,9 +46,10 @@ enum OpenAPIExample {
         "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
         "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
         "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",
-        "Repository.lockedBy", "Repository.caveats",
-        "CreateMachine.devices", "ChangeMachine.devices", "Requirements.devices", "DeviceLocation.reason", "ServerDevice.obstacle",
-        "ServerDevice.reason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups",
+        "Repository.lockedBy", "Repository.warnings",
+        "CreateMachine.devices", "ChangeMachine.devices", "Requirements.devices", "DeviceLocation.blockedReason",
+        "ServerDevice.blockedCode",
+        "ServerDevice.blockedReason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups",
         "RestoreBackup.inPlace", "RestoreBackup.keepDisks", "RestoreTest.cause", "RestorePool.next", "PoolRestore.next",
         "Backup.otherPool", "BackupResult.fault", "BackupResult.task", "BackupTarget.fault", "AddBackupTarget.privateKey",
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",
@@ -57,11 +58,11 @@ enum OpenAPIExample {
         "AddBackupTarget.readOnly", "AddBackupTarget.takeOver", "ChangeBackupTarget.readOnly", "ChangeBackupTarget.takeOver",
         "CheckBackupTarget.acceptLoss", "RestoreBackup.allowHoles",
         "AdoptedObject.confirmation", "RestoredObject.confirmation",
-        "AddBackupPlan.all", "AddBackupPlan.vms", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addVMs",
-        "ChangeBackupPlan.removeVMs", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
+        "AddBackupPlan.all", "AddBackupPlan.machines", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addMachines",
+        "ChangeBackupPlan.removeMachines", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
         "CreateMachine.tags", "ImportMachine.esxi", "Import.copy", "ESXiProgress.cause",
         "Alert.acknowledged", "Alert.muted", "Machine.waitsForDisks", "MachineCounts.waitingForDisks",
-        "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertWay.cause", "AlertWay.code", "AlertWay.remedy",
+        "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertChannel.cause", "AlertChannel.code", "AlertChannel.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
         "Server.overcommittedMiB",
@@ -76,7 +77,7 @@ enum OpenAPIExample {
         "BrowserSession.recoveryCodes", "Account.recoveryCodeCount",
         "Server.unmanagedDomains", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
         "PlacedMachine.blockedReason",
-        "Server.hiddenFeatures", "Machine.hiddenFeatures", "Machine.processorGaps", "Machine.hostReach", "Explanation.processorGaps",
+        "Server.hiddenFeatures", "Machine.hiddenFeatures", "Machine.processorGaps", "Machine.migrationTargets", "Explanation.processorGaps",
         "ServerExplanation.refusal", "ServerExplanation.brokenRules", "Token.usedBy", "Task.cause", "PoolState.firstIndex",
         "Account.expiresAt",
         "Account.ssoSubject",
@@ -94,7 +95,7 @@ enum OpenAPIExample {
         "CreateMachine.interfaces", "CreateMachine.noCloudInit", "CloneMachine.interfaces", "CloneMachine.noCloudInit", "Machine.notes",
         "MachineCreated.notes", "AttachInterface.settings", "ChangeFirewall.remove", "ChangeFirewall.clear", "ChangeKeys.remove",
         "NetworkSettings.removeGroups", "ChangeInterface.removeSharedAddresses", "Network.warnings", "NetworkServer.cause",
-        "NetworkProbeResult.cause", "ChangeInterface.trusted", "ChangeInterface.network", "NextStart.obstacle",
+        "NetworkProbeResult.cause", "ChangeInterface.trusted", "ChangeInterface.network", "NextStart.blockedReason",
         "ChangeInterface.ownAddress", "ChangeInterface.unplugged", "ChangeInterface.vlans",
         "InterfaceSettings.ownAddress", "InterfaceSettings.unplugged", "InterfaceSettings.vlans",
         "MachineInterface.ownAddress", "MachineInterface.unplugged", "MachineInterface.vlans",
@@ -105,7 +106,7 @@ enum OpenAPIExample {
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
         "BackupTarget.warnings", "Restore.disk", "Volume.formerUse", "Meta.warnings", "Volume.remedy", "Template.remedy",
-        "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.obstacles",
+        "PackageMember.unrecognised", "ImportMachine.format", "ImportMachine.group", "ImportMachine.newIdentity", "Import.blockedReasons",
         "ImportMachine.machine", "CreateTemplate.machine", "ImportMachine.leaveOut", "CreateTemplate.leaveOut",
         "Template.notes", "CreateTemplate.size", "CreateTemplate.networks", "CreateTemplate.firmware", "CreateTemplate.os",
         "CreateVolume.restoreFrom", "CreateVolume.format", "CreateTemplate.format", "ChangeVolume.name", "ChangeVolume.group",
@@ -123,7 +124,7 @@ enum OpenAPIExample {
 
     private static let words = [
         "StorageSource.address": "nfs://nas/vol/vms", "StorageOffer.address": "nfs://nas/vol/vms", "Repository.source": "nfs://nas/vol/vms",
-        "StorageOffer.content": "free", "StorageOffer.version": "4.2", "StorageOffer.caveats": "full-reads",
+        "StorageOffer.content": "free", "StorageOffer.version": "4.2", "StorageOffer.warnings": "full-reads",
         "initiator": "iqn.1993-08.org.debian:01:5f0c3a526a0e",
         "DeviceLocation.product": "8086:10d3", "ServerDevice.product": "8086:10d3", "ServerDevice.label": "Ethernet controller",
         "consoleText": "login:", "Restore.notes": "The backup lacks \"hdc\" (\"/OVS/iso/debian.iso\"). The drive is empty.",
@@ -156,7 +157,7 @@ enum OpenAPIExample {
         "hypervisor": "simulated", "diskPaths": "/OVS/web01.img",
         "allowedDiskPaths": "/OVS/users", "allowDiskPaths": "/OVS/users",
         "configuration": "name = \"web01\"\nmemory = 1024\n", "configurationVersion": "9f86d081884c7d65",
-        "machine": "web01", "key": "owner/team", "value": "web", "Task.target": "web01", "usedBy": "bravo",
+        "machine": "web01", "vm": "web01", "key": "owner/team", "value": "web", "Task.target": "web01", "usedBy": "bravo",
         "reason": "planned work on rack 7", "message": "Virtual machine web01 will start on server alpha.",
         "Refusal.message": "alpha has 512 MiB of memory free, but the machine needs 1024 MiB.", "FieldDiff.name": "requirements.memoryMiB",
         "before": "1024", "after": "2048", "ObjectDiff.name": "web01", "ChangeEntry.message": "Virtual machine web01 was changed.",
@@ -164,7 +165,7 @@ enum OpenAPIExample {
         "Remedy.text": "Look at the list.", "action": "vm-ls", "commandLine": "For a list, use `ovm vm ls`.",
         "Event.code": "machine-will-start", "code": "unknown-name", "detail": "There is no virtual machine \"web09\".",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
-        "warnings": "Server bravo lowers the CPU baseline of the pool.", "MigrationReach.targets": "bravo",
+        "warnings": "Server bravo lowers the CPU baseline of the pool.", "MigrationTargets.targets": "bravo",
         "note": "own", "entry": "1797757214000-7-data01", "owner": "anna", "group": "shop", "label": "backup script",
         "deviceCode": "GmRhmhcxhwAzkoEqiMEg_DnyEysNkuNhszIySk9eS", "userCode": "WDJB-MJHT",
         "SetCertificate.chain": "-----BEGIN CERTIFICATE-----…", "SetCertificate.privateKey": "…",

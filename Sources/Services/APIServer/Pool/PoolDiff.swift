@@ -37,7 +37,7 @@ struct PoolDiff {
     private static let foreignServerFields: Set = ["free", "capacity", "overcommittedMiB", "isMaster", "machineCount", "blockedReason"]
     private static let foreignMachineFields: Set = [
         "id", "epoch", "task", "tagCount", "tags", "bootedAt", "operations", "rules", "suspendsTo", "blockedReason", "notes",
-        "hiddenFeatures", "processorGaps", "hostReach",
+        "hiddenFeatures", "processorGaps", "migrationTargets",
     ]
 
     /// - Parameter usable: the machines whose passwords the reader may see.

@@ -142,7 +142,7 @@ private struct PoolStateParts {
                 // The size is estimated, because encoding millions of tags a second time would be slow.
                 let size = Self.bytesOfTag + name.utf8.count + key.text.utf8.count + value.utf8.count
                 guard admit(.tag, name, key.text, bytes: size) else { return }
-                tags.append(MachineTagDocument(machine: name, key: key.text, value: value))
+                tags.append(MachineTagDocument(vm: name, key: key.text, value: value))
             }
         }
     }

@@ -45,7 +45,7 @@ struct MaintenanceHandlers: Handlers {
                 ifNeeded: try RequestValues.isSet("ifNeeded", request), shutDown: try RequestValues.isSet("shutDown", request)))
         return try await reads.answerAside(request) { state, context throws(APIRefusal) in
             guard let plan = try Self.plan(of: wish, state, context) else { throw refusal }
-            return RebootPlanDocument(servers: plan.servers.map(EvacuationPlanDocument.init), obstacles: plan.obstacles.map(\.advice))
+            return RebootPlanDocument(servers: plan.servers.map(EvacuationPlanDocument.init), blockedReasons: plan.obstacles.map(\.advice))
         }
     }
 

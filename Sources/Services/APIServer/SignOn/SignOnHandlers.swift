@@ -110,7 +110,7 @@ struct SignOnHandlers: Handlers {
     func finishDeviceLogin(_ request: APIRequest, _ wanted: DeviceResultRequest) async throws(APIRefusal) -> Reply<DeviceResultDocument> {
         let code = wanted.deviceCode
         switch try await asking({ port throws(SignOnFailure) in try await port.person(ofDevice: code) }) {
-        case .waiting(let isTooFast): return try await secretReply(DeviceResultDocument(isTooFast: isTooFast))
+        case .waiting(let slowDown): return try await secretReply(DeviceResultDocument(slowDown: slowDown))
         case .confirmed(let person):
             return try await secretReply(
                 DeviceResultDocument(session: try await DirectoryLogin(api: api).beginSession(of: person, for: request)))

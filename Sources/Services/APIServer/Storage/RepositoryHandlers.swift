@@ -49,7 +49,7 @@ struct RepositoryHandlers: Handlers {
         let made = try await writes.lookAfter(written) { state, context throws(APIRefusal) in
             var repository = try Self.repository(name.text)(state, context)
             if case .task(let task) = written.result, state.task(task)?.state != .done { repository.task = task.number }
-            repository.caveats = site.caveats.isEmpty ? nil : site.caveats.map { FindingDocument($0.message) }
+            repository.warnings = site.caveats.isEmpty ? nil : site.caveats.map { FindingDocument($0.message) }
             return repository
         }
         return Reply(

@@ -27,7 +27,7 @@ enum StorageVerdict {
                 remedy: "Choose an empty LUN, or make a new one on the array.")
         }
         let worst = offers.first { $0.content == StorageContent.otherPool.rawValue } ?? first
-        let caveats = offers.flatMap(\.caveats)
+        let caveats = offers.flatMap(\.warnings)
         var joined = StorageOffer(address: address, location: first.location ?? "", detail: worst.detail ?? "")
         joined.content = StorageContent(rawValue: worst.content) ?? .unknown
         joined.version = offers.compactMap(\.version).min() ?? ""

@@ -167,12 +167,12 @@ struct AlertCommands: AsyncParsableCommand {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "test", abstract: "Send a test message by each way, and show what has failed.",
+            commandName: "test", abstract: "Send a test message by each channel, and show what has failed.",
             discussion: """
                 For administrators. A server of the pool sends the messages, as it would send an alert. Each server can become the \
                 master, so try each one with --server.
 
-                Exit status 1: a way has failed.
+                Exit status 1: a channel has failed.
 
                   ovm alert test
                   ovm alert test --server xen2
@@ -185,7 +185,7 @@ struct AlertCommands: AsyncParsableCommand {
             try await ClientSession.run(options) { client, console in
                 let test = if let server { try await test(from: server, client) } else { try await client.call(AlertAPI.testAlerts) }
                 try console.show(test) { AlertText.properties(of: test) }
-                if test.ways.contains(where: { $0.cause != nil }) { throw ExitCode.failure }
+                if test.channels.contains(where: { $0.cause != nil }) { throw ExitCode.failure }
             }
         }
 

@@ -61,10 +61,10 @@ struct BackupPlanCommand: AsyncParsableCommand {
             var request = ChangeBackupPlanRequest()
             request.all = all
             request.tags = tag.isEmpty ? nil : tag
-            request.addVMs = vm.names
+            request.addMachines = vm.names
             request.addGroups = group.names
             request.targets = to.names
-            request.isOn = on || off ? on : nil
+            request.isEnabled = on || off ? on : nil
             request.at = at
             request.timeZone = timeZone
             request.freeze = freeze
@@ -126,11 +126,11 @@ struct BackupPlanCommand: AsyncParsableCommand {
             let given = try plan.request()
             var request = AddBackupPlanRequest(name: name, tags: plan.tag)
             request.all = given.all ?? false
-            request.vms = given.addVMs
+            request.machines = given.addMachines
             request.groups = given.addGroups
             request.targets = given.targets
             request.keep = given.keep
-            request.isOn = given.isOn
+            request.isEnabled = given.isEnabled
             request.freeze = given.freeze
             request.notify = given.notify
             request.at = given.at
@@ -191,7 +191,7 @@ struct BackupPlanCommand: AsyncParsableCommand {
 
         private func request() throws -> ChangeBackupPlanRequest {
             var request = try plan.request()
-            request.removeVMs = removeVM.names
+            request.removeMachines = removeVM.names
             request.removeGroups = removeGroup.names
             if removeTags { request.tags = plan.tag }
             return request

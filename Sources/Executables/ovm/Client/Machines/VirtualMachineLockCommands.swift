@@ -52,7 +52,7 @@ private enum LockRun {
                 }
             }
             let machine = try await client.changeLock(name, isOn: isOn)
-            try console.confirm(machine, "\(machine.name) is \(machine.locked ? "locked" : "unlocked").")
+            try console.confirm(machine, "\(machine.name) is \(machine.isLocked ? "locked" : "unlocked").")
         }
     }
 }

@@ -184,6 +184,6 @@ struct MachineOperationRun {
         let ended = try await client.finish(task.id)
         let machine = try await client.machine(name, after: ended, isAwaited: false)
         try console.confirm(machine, MachineText.sentence(of: machine))
-        Console.warn(machine.nextStart?.obstacle.map { ["Its saved change cannot take effect now. \($0)"] })
+        Console.warn(machine.nextStart?.blockedReason.map { ["Its saved change cannot take effect now. \($0)"] })
     }
 }

@@ -36,6 +36,6 @@ struct AvailabilityArguments: ParsableArguments {
     /// Nil without any of the options.
     var request: ChangeAvailabilityRequest? {
         guard ha != nil || haLease != nil || haSlots != nil else { return nil }
-        return ChangeAvailabilityRequest(isOn: ha.map { $0 == .on }, leaseSeconds: haLease?.seconds, slots: haSlots)
+        return ChangeAvailabilityRequest(isEnabled: ha.map { $0 == .on }, leaseSeconds: haLease?.seconds, slots: haSlots)
     }
 }

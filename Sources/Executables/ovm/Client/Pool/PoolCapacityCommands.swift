@@ -3,18 +3,18 @@ import APIDocuments
 import ArgumentParser
 import PoolModel
 
-/// `ovm pool room`
-struct PoolRoomCommand: AsyncParsableCommand {
+/// `ovm pool capacity`
+struct PoolCapacityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "room", abstract: "Show whether any one server may fail, and what would not fit.",
+        commandName: "capacity", abstract: "Show whether any one server may fail, and what would not fit.",
         discussion: """
             The pool plays the failure of each server. It places the protected virtual machines on the other servers, in the order of a \
             real restart and by the rules of a real start. It also checks whether a majority of the voters would remain.
 
             A start that takes this room away gives a warning. After `ovm pool set --admission refuse`, the pool refuses such a start.
 
-              ovm pool room
-              ovm pool room -o name    # the servers that may not fail
+              ovm pool capacity
+              ovm pool capacity -o name    # the servers that may not fail
             """)
 
     @OptionGroup var options: ReadingOptions
@@ -22,7 +22,7 @@ struct PoolRoomCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.look(options, watch) { client, console in
-            let room = try await client.call(CapacityAPI.showRoom)
+            let room = try await client.call(CapacityAPI.showFailoverCapacity)
             try console.show(room) { CapacityText.report(of: room) }
         }
     }

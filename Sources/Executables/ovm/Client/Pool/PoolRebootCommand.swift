@@ -41,8 +41,8 @@ struct PoolRebootCommand: AsyncParsableCommand {
             guard !plan.servers.isEmpty else { return try console.confirm(plan, "None of the servers needs a reboot.") }
             let text = MaintenanceText.text(of: plan, mayShutDown: shutDown)
             if dryRun { try console.show(plan) { text } } else { Console.note(text) }
-            for obstacle in plan.obstacles { Console.complain(TextTable.printable(obstacle.commandLine ?? obstacle.text)) }
-            guard plan.obstacles.isEmpty else { throw ExitCode(1) }
+            for obstacle in plan.blockedReasons { Console.complain(TextTable.printable(obstacle.commandLine ?? obstacle.text)) }
+            guard plan.blockedReasons.isEmpty else { throw ExitCode(1) }
             guard !dryRun else { return }
             guard yes || Console.answer(to: "Reboot these servers? Type yes: ") == "yes" else {
                 Console.complain("No server was rebooted, because you have not confirmed. To skip the question, add --yes.")

@@ -8,7 +8,7 @@ struct ESXiImport {
         struct Machine: Encodable {
             let name: String
             var sizeMiB: Int?
-            var obstacles: [String] = []
+            var blockedReasons: [String] = []
         }
 
         var machines: [Machine] = []
@@ -73,13 +73,13 @@ struct ESXiImport {
                 wanted.networks = mappings.filter { own.contains($0.from) }
                 if wanted.networks?.isEmpty == false { machine = try await trial(wanted) }
                 row.sizeMiB = machine.disks.reduce(0) { $0 + $1.sizeMiB }
-                row.obstacles = machine.obstacles.map(\.whole)
+                row.blockedReasons = machine.blockedReasons.map(\.whole)
             } catch ClientError.problem(let problem) where problem.status < 500 {
-                row.obstacles = [problem.whole]
+                row.blockedReasons = [problem.whole]
             }
             listing.machines.append(row)
-            table.add([name, row.sizeMiB.map { QuantityText.memory(mebibytes: $0) } ?? "", row.obstacles.first ?? "none"])
-            for obstacle in row.obstacles.dropFirst() { table.add(["", "", obstacle]) }
+            table.add([name, row.sizeMiB.map { QuantityText.memory(mebibytes: $0) } ?? "", row.blockedReasons.first ?? "none"])
+            for obstacle in row.blockedReasons.dropFirst() { table.add(["", "", obstacle]) }
         }
         try console.show(listing) { table }
     }
@@ -92,8 +92,8 @@ struct ESXiImport {
             for name in outdated { try await discard(name) }
             machine = try await trial(wanted)
         }
-        for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
-        guard machine.obstacles.isEmpty, let planned = machine.copy else { throw ExitCode(1) }
+        for obstacle in machine.blockedReasons { Console.complain(TextTable.printable(obstacle.whole)) }
+        guard machine.blockedReasons.isEmpty, let planned = machine.copy else { throw ExitCode(1) }
         let creation = CreateVolumeRequest(
             name: planned.package, kind: "package", repository: wanted.repository, upload: UploadRequest(bytes: planned.bytes),
             group: wanted.group)

@@ -58,7 +58,7 @@ struct FileTransfer {
         guard volume.status == "ready" else {
             let noun = kind == "iso" ? "ISO file" : "uploaded file"
             let state =
-                ["deleting": "being deleted", "making": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
+                ["deleting": "being deleted", "creating": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
             Console.complain(
                 TextTable.printable(
                     volume.cause?.followed(by: volume.remedy) ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
@@ -106,7 +106,7 @@ struct FileTransfer {
             upload: UploadRequest(bytes: file.length, sha256: digest), group: source.group,
             format: source.format?.rawValue)
         var begun = try await client.beginVolume(request, acceptsComplete: true)
-        if kind == "package", begun.status == "making", begun.sha256 != digest { throw NameOfAnotherFile() }
+        if kind == "package", begun.status == "creating", begun.sha256 != digest { throw NameOfAnotherFile() }
         if kind == "package", begun.status == "ready", begun.sha256 != digest {
             // An administrator sees the files of everybody.
             let own = try await client.accounts().elements.first(where: \.isYours)

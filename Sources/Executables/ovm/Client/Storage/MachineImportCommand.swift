@@ -85,8 +85,8 @@ struct MachineImportCommand: AsyncParsableCommand {
     private func show(_ machine: ImportDocument, _ console: Console) throws {
         try console.show(machine) { ImportText.properties(of: machine) }
         if console.answers.isForPeople { Console.warn(machine.notes) }
-        for obstacle in machine.obstacles { Console.complain(TextTable.printable(obstacle.whole)) }
-        guard machine.obstacles.isEmpty else { throw ExitCode(1) }
+        for obstacle in machine.blockedReasons { Console.complain(TextTable.printable(obstacle.whole)) }
+        guard machine.blockedReasons.isEmpty else { throw ExitCode(1) }
     }
 
     private func confirm(_ machine: ImportDocument, _ console: Console) throws {

@@ -89,13 +89,13 @@ struct StorageCommand: AsyncParsableCommand {
             }
             try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
                 var added = try await client.addRepository(request)
-                let caveats = added.caveats
-                Console.warn(caveats?.map { $0.cause.followed(by: $0.remedy) })
+                let warnings = added.warnings
+                Console.warn(warnings?.map { $0.cause.followed(by: $0.remedy) })
                 if let task = added.task {
                     guard !wait.noWait else { return try console.confirm(added, "Task \(task) is preparing repository \"\(added.name)\".") }
                     _ = try await client.finish(task)
                     added = try await client.repository(added.name)
-                    added.caveats = caveats
+                    added.warnings = warnings
                 }
                 try console.confirm(added, RepositoryText.sentence(of: added))
                 if takeOver { Console.note("To bring back its machines, templates and disks, run `ovm storage adopt \(added.name)`.\n") }

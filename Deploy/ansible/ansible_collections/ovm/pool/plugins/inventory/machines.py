@@ -79,7 +79,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         state = client.read("pool show")
         tags = {machine["name"]: {} for machine in state["machines"]}
         for tag in state["tags"]:
-            tags[tag["machine"]][tag["key"]] = tag["value"]
+            tags[tag["vm"]][tag["key"]] = tag["value"]
         variables = {machine["name"]: variables_of(machine, tags[machine["name"]]) for machine in state["machines"]}
         groups = {machine["name"]: groups_of(machine, tags[machine["name"]]) for machine in state["machines"]}
         # A host hides a group of the same name. So a user's machine `all` or `localhost` would get the plays of others.

@@ -368,7 +368,7 @@ def update(module, machine, present, wished):
 
 
 def delete(module, machine):
-    if machine["locked"]:
+    if machine["isLocked"]:
         raise Failure(f"{module.name} is locked. Unlock it with `ovm vm unlock {module.name}`.")
     if "delete" not in machine["operations"]:
         if not module.params["force"]:

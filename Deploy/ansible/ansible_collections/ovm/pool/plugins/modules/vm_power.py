@@ -83,7 +83,7 @@ def converge(module):
             operation = "reset-status"
         # In a real run, the pool refuses with its own advice.
         if module.check_mode and operation not in allowed and not force and not is_waiting:
-            raise Failure(f"{name} is {status}{' and locked' * machine['locked']}, so the pool would refuse `ovm vm {operation}`.")
+            raise Failure(f"{name} is {status}{' and locked' * machine['isLocked']}, so the pool would refuse `ovm vm {operation}`.")
         options = dict(force=force, timeout=None if force else seconds) if operation in ("stop", "reboot") else {}
         module.change(f"vm {operation}", name, **options)
     return dict(status=status), dict(status=goal)
