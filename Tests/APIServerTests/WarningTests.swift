@@ -90,11 +90,10 @@ struct WarningTests {
         #expect(try added.warningCodes() == [Message.repositoryIsTemporary.code], "\(added.text)")
     }
 
-    /// A pool of the newest format. Its HVM machine `ward` has the disk `records`, which only alpha sees.
+    /// The HVM machine `ward` has the disk `records`, which only alpha sees.
     private func poolWithWard() async throws -> StorageScene {
         let storage = try await StorageScene()
         let volume = try await storage.make(#"{"name": "records", "sizeMiB": 8, "repository": "local"}"#)
-        try await NextStartRouteTests.raiseFormat(of: storage.scene)
         let text = #"name = 'ward'\nmemory = 64\nbuilder = 'hvm'\nvif = ['bridge=xenbr0']\ndisk = ['\#(volume.path),raw,xvda,w']"#
         _ = try await storage.createMachine(#"{"configuration": "\#(text)"}"#)
         return storage

@@ -116,7 +116,7 @@ final class LeaseScene {
         servers = (1...count).map(LeaseServer.init)
         var settings = AgentSettings()
         settings.raft = raft
-        let (disk, coder) = (try Self.disk(of: servers, withSlots: withSlots), AgentScene.Coding(newestFormat: 3))
+        let (disk, coder) = (try Self.disk(of: servers, withSlots: withSlots), AgentScene.Coding())
         let stored = StoredPool(disk, decoder: coder, entriesInMemory: raft.entriesInMemory)
         for server in servers {
             server.holder = LeaseHolder(boot: server.boot)
@@ -171,11 +171,10 @@ final class LeaseScene {
             let identity = server.identity
             let hello = ServerHello(
                 server: server.id, session: SessionNumber(1), boot: server.boot, run: identity.storage, storage: identity.storage,
-                hardware: nil, formatVersion: 3, agentVersion: "test", facts: facts, unmanagedDomains: [], addresses: nil)
+                hardware: nil, formatVersion: 1, agentVersion: "test", facts: facts, unmanagedDomains: [], addresses: nil)
             add(.hello(hello), as: .server(server.id))
             add(.released(server: server.id, session: SessionNumber(1)), as: .server(server.id))
         }
-        add(.raiseFormat(version: 3), as: .master(ids[0]))
         let change = AvailabilityChange(leaseMilliseconds: LeaseProfile.fast.milliseconds, slots: withSlots ? nil : .withoutSlots)
         add(.changeSettings(PoolSettingsChange(voterLimit: 5, availability: change)))
         let entries = contents.enumerated().map { RaftEntry(index: LogIndex(UInt64($0 + 1)), term: Term(1), content: $1, size: 1) }

@@ -44,7 +44,6 @@ final class LUNScene: PoolGateway, VolumePort {
             server: Self.server, session: SessionNumber(1), boot: id, run: id, storage: id, hardware: nil,
             formatVersion: PoolCommand.newestFormat, agentVersion: "1", facts: FakeHypervisor.serverFacts, unmanagedDomains: [])
         apply(.hello(hello), by: .server(Self.server))
-        apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(Self.server))
         var definition = RepositoryDefinition(name: try #require(RepositoryName("lun")), place: Self.place)
         definition.source = StorageSource(address: "san:36a")
         try finish(.addRepository(definition), with: StorageFindings())

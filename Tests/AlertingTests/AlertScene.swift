@@ -83,7 +83,6 @@ final class AlertScene: PoolGateway, ClockPort {
                 formatVersion: PoolCommand.newestFormat, agentVersion: "1", facts: hardware, unmanagedDomains: [])
             apply(.hello(hello), by: .server(id))
         }
-        apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(Self.alpha))
     }
 
     // MARK: Setting the scene

@@ -37,7 +37,6 @@ struct BytesTests {
         #expect(HolderCommand(bytes: command.bytes) == command)
         #expect(HolderStatus(bytes: server.status.bytes) == server.status)
         #expect(HolderMemory(bytes: server.memory.bytes) == server.memory)
-        #expect(HolderMemory(bytes: HolderMemory().bytes.dropLast(64)) == HolderMemory(), "an earlier version saved fewer fields")
         for position in command.bytes.indices {
             #expect(HolderCommand(bytes: Array(command.bytes[..<position])) == nil)
             var bytes = command.bytes

@@ -97,7 +97,6 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
             preferredServers: [])
         (definition.cloudInit, definition.firewall) = (CloudInit(for: definition.name), [try #require(FirewallRule("tcp:443"))])
         var parts = PoolStateParts()
-        parts.formatVersion = NetworkLimits.format
         parts.networks = NetworkTable([network], nextNumber: 2)
         parts.nextMachine = 2
         parts.machines = [VirtualMachine(id: VirtualMachineID(1), definition, preferredServers: [])]

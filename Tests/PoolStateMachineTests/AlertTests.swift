@@ -20,10 +20,8 @@ private struct WatchedPool {
     var messages: UInt64 { scene.state.alerts.revision }
 
     init() throws {
-        var pool = try PoolScene(servers: 3)
+        let pool = try PoolScene(servers: 3)
         let servers = pool.state.activeServers.map(\.id)
-        for server in servers { pool.open(server, format: 3) }
-        pool.apply(.raiseFormat(version: 3), by: .master(PoolScene.one))
         storage = try StorageScene(in: pool)
         for _ in 0..<2 {
             for server in servers {
@@ -297,7 +295,7 @@ struct AlertTests {
         var pool = try WatchedPool()
 
         pool.report(.fenced(.requested), of: PoolScene.two)
-        pool.scene.open(PoolScene.two, format: 3)
+        pool.scene.open(PoolScene.two)
         pool.repair()
         pool.pass(2)
         #expect(pool.codes == [Message.alertServerWasFenced.code])
@@ -386,7 +384,7 @@ struct AlertTests {
         let id = try pool.scene.runMachine("web", on: PoolScene.two)
         pool.scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
         pool.report(.fenced(.leaseEnded), of: PoolScene.two)
-        pool.scene.open(PoolScene.two, format: 3)
+        pool.scene.open(PoolScene.two)
 
         for _ in 0..<4 {
             _ = try pool.scene.task(pool.scene.apply(.startMachine(id), by: .master(PoolScene.one)))
@@ -461,7 +459,7 @@ struct AlertTests {
         pool.report(.fenced(.leaseEnded), of: server.id)
         pool.pass(100, step: 20)
         let during = pool.codes
-        pool.scene.open(server.id, format: 3)
+        pool.scene.open(server.id)
         pool.repair()
         pool.report(.renewal(.both), of: server.id)
         pool.pass(100, step: 20)
@@ -493,7 +491,7 @@ struct AlertTests {
 
         pool.report(.fenced(.storageLost), of: PoolScene.two)
         if isBack {
-            pool.scene.open(PoolScene.two, format: 3)
+            pool.scene.open(PoolScene.two)
             pool.report(.holder(HolderReport(state: .ready)), of: PoolScene.two, by: .server(PoolScene.two))
         }
         pool.pass(60, step: 5)

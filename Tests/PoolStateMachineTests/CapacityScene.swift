@@ -20,8 +20,7 @@ extension PoolScene {
     /// - Parameter facts: those of each server. Nil for a witness.
     init(protecting facts: [ServerFacts?]) throws {
         try self.init(servers: 1)
-        open(Self.one, facts: try #require(facts[0]), format: 3)
-        try #require(apply(.raiseFormat(version: 3), by: .master(Self.one)) == .done(.none))
+        open(Self.one, facts: try #require(facts[0]))
         for (place, own) in facts.enumerated().dropFirst() {
             let (number, token) = (UInt64(place + 1), try createToken(secret: UInt64(60 + place)))
             let new = try Self.newServer(number)
@@ -29,7 +28,7 @@ extension PoolScene {
                 name: new.name, peerAddress: new.peerAddress, apiAddress: new.apiAddress, roles: own == nil ? [] : .all, key: new.key,
                 storage: new.storage)
             apply(.join(JoinRequest(token: token, secret: Self.digest(UInt64(60 + place)), server: server)), by: .joiner(token))
-            try #require(open(ServerID(number), facts: own ?? Self.capacity(0, processors: 0), format: 3) == .done(.none))
+            try #require(open(ServerID(number), facts: own ?? Self.capacity(0, processors: 0)) == .done(.none))
         }
         try #require(apply(.changeSettings(PoolSettingsChange(availability: AvailabilityChange(slots: .withoutSlots)))) == .done(.none))
         for server in state.activeServers where !server.isWitness {

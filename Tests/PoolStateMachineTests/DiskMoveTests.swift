@@ -125,7 +125,7 @@ struct DiskMoveTests {
         var pool = try Pool(isRunning: false)
         let task = try pool.scene.task(try pool.move(to: "other"))
         let copy = try #require(pool.scene.state.volumes.at("/other/disks/data.img"))
-        // An older format let a machine get this path.
+        // No command gives a machine this path, so the test stores it.
         var thief = try pool.machine
         thief.requirements.disks.append(MachineDisk("/other/disks/data.img"))
         pool.scene.state.machines.store(thief, at: pool.scene.state.appliedIndex)

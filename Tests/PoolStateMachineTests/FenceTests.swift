@@ -26,16 +26,16 @@ struct FenceTests {
     @Test("of FENCED and a HELLO that race, the second one is void; an agent that knows of FENCED returns in the same boot")
     func racesHello() throws {
         var scene = try PoolScene.protected()
-        let (format, first) = (PoolCommand.newestFormat, scene.session(of: Self.beta))
-        scene.open(Self.beta, facts: PoolScene.sharedFacts(), format: format)
+        let first = scene.session(of: Self.beta)
+        scene.open(Self.beta, facts: PoolScene.sharedFacts())
         expectRefused(scene.fence(Self.beta, session: first), .staleSession)
 
         let unaware = scene.session(of: Self.beta).next
         scene.fence(Self.beta)
-        expectRefused(scene.open(Self.beta, session: unaware, format: format), .staleSession)
+        expectRefused(scene.open(Self.beta, session: unaware), .staleSession)
         expectRefused(scene.fence(Self.beta), .staleSession)
 
-        #expect(scene.open(Self.beta, format: format) == .done(.none))
+        #expect(scene.open(Self.beta) == .done(.none))
         #expect(scene.state.servers[Self.beta]?.lease.fence == nil && !scene.state.canProtect(on: Self.beta))
     }
 

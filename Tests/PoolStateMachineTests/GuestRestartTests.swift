@@ -54,7 +54,7 @@ struct GuestRestartTests {
         let id = try scene.runFreely(on: PoolScene.two)
 
         if isKilled {
-            scene.open(PoolScene.two, facts: PoolScene.sharedFacts(), format: PoolCommand.newestFormat)
+            scene.open(PoolScene.two, facts: PoolScene.sharedFacts())
         } else {
             scene.observe(id, .stopped(.rebootedItself, cause: .empty))
         }

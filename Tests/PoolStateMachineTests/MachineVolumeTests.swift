@@ -23,7 +23,7 @@ struct MachineVolumeTests {
     @Test("a machine is created with its disks, which one task makes one after the other")
     func createsWithDisks() throws {
         var pool = try StorageScene()
-        let boot = try StorageScene.volume("web-boot", .firstBoot(FirstBoot(hostName: "web")), kind: .iso)
+        let boot = try StorageScene.volume("web-boot")
         let definition = try StorageScene.machine("web", new: [try StorageScene.volume("web-1"), try StorageScene.volume("web-2"), boot])
 
         let machine = try Self.create(definition, in: &pool)
@@ -277,7 +277,7 @@ struct MachineVolumeTests {
         var pool = try StorageScene()
         for name in ["lent", "shared"] { try pool.makeVolume(name) }
         try pool.makeVolume("debian", .upload(bytes: 9, nil), kind: .iso, size: 1)
-        let boot = try StorageScene.volume("boot", .firstBoot(FirstBoot(hostName: "web")), kind: .iso)
+        let boot = try StorageScene.volume("boot")
         let shared = MachineDisk("/repo/disks/shared.img", .sharedWrite)
         let disks = [MachineDisk("/repo/disks/lent.img"), shared, MachineDisk("/repo/iso/debian.iso", .read)]
         let web = try Self.create(try StorageScene.machine("web", new: [boot, try StorageScene.volume("own")], disks: disks), in: &pool)

@@ -10,14 +10,12 @@ import Testing
     init() throws {
         (pool, shop) = (try TwoGroups(), try #require(NetworkName("shop")))
         let bridges = ["xenbr0", "shop"].map { NetworkBridge(name: $0, cards: ["eth0"]) }
-        pool.scene.open(PoolScene.one, format: NetworkLimits.format)
-        pool.scene.apply(.raiseFormat(version: NetworkLimits.format), by: .master(PoolScene.one))
         var change = NetworkChange()
         (change.ranges, change.gateways) = ([try #require(AddressRange("10.0.20.1-5/24"))], [try #require(IPAddress("10.0.20.1"))])
         change.groups.added = [.numbered(pool.shop)]
         try #require(
             pool.scene.apply(.network(.create(shop, .vlan(20, uplink: try #require(NetworkName("xenbr0"))), change))) == .done(.none))
-        pool.scene.open(PoolScene.one, facts: PoolScene.facts().offering(bridges, except: []), format: NetworkLimits.format)
+        pool.scene.open(PoolScene.one, facts: PoolScene.facts().offering(bridges, except: []))
     }
 
     private static func interface(_ bridge: String = "shop", _ address: String? = nil) -> InterfaceRequirement {

@@ -5,12 +5,11 @@ import Testing
 extension PoolScene {
     static let slotDevice = StorageRoot(path: "/dev/mapper/leases", isShared: true, capacity: Mebibytes(16), identity: "wwn-1")
 
-    /// A pool of the newest format. All servers see the repository `main` and one disk of a SAN, and have reported their holders.
+    /// All servers see the repository `main` and one disk of a SAN, and have reported their holders.
     static func protected(servers: Int = 3, hasHolders: Bool = true) throws -> PoolScene {
         var scene = try StorageScene(servers: servers).scene
         let members = scene.state.activeServers.map(\.id)
-        for server in members { scene.open(server, facts: sharedFacts(), format: PoolCommand.newestFormat) }
-        try #require(scene.apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(one)) == .done(.none))
+        for server in members { scene.open(server, facts: sharedFacts()) }
         // The first report makes the pool choose the slots. The second one confirms them.
         if hasHolders { for server in members + members { scene.confirm(server) } }
         return scene

@@ -293,7 +293,7 @@ struct ProtectionTests {
         _ = try scene.runMachine(on: Self.beta)
         scene.apply(.lease(server: Self.beta, session: scene.session(of: Self.beta), .renewal(.otherStorage)), by: .master(PoolScene.one))
 
-        scene.open(Self.beta, facts: PoolScene.sharedFacts(), format: scene.state.formatVersion)
+        scene.open(Self.beta, facts: PoolScene.sharedFacts())
 
         #expect(scene.state.protection.obstacleToFencing?.code == Message.alertLeaseOnOtherStorage.code)
     }

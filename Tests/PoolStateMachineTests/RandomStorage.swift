@@ -44,7 +44,7 @@ extension RandomCommands {
         let copy = VolumeOrigin.copy(of: original, size: number(below: 2) == 0 ? nil : size)
         let origins: [(VolumeOrigin, VolumeKind)] = [
             (.empty(size), .disk), (.upload(bytes: Int64(size.count) << 20, nil), .iso), (copy, .disk),
-            (.firstBoot(FirstBoot(hostName: "a")), .iso),
+            (.empty(Mebibytes(1)), .disk),
         ]
         let (origin, natural) = kind == .templateDisk ? (copy, kind) : origins[Int(number(below: 4))]
         return try StorageScene.volume(name, origin, kind: natural, in: "r\(number(below: 3))")

@@ -19,7 +19,6 @@ struct RestoreTests {
 
         init(quota: Int? = nil) throws {
             pool = try StorageScene(servers: 2)
-            for version in 2...BackupLimits.format { pool.scene.apply(.raiseFormat(version: version), by: .master(PoolScene.one)) }
             target = try #require(BackupName("vault"))
             let definition = BackupTargetDefinition(
                 name: target, access: BackupAccess(address: "/backups", key: "a long key"), identity: Self.backup)

@@ -29,7 +29,7 @@ import Testing
         let id = try scene.connect("san:36a", at: "36a")
         let lock = try scene.takeLock(id, by: two)
 
-        scene.open(two, boot: boot, format: PoolCommand.newestFormat)
+        scene.open(two, boot: boot)
 
         #expect(scene.state.repositories[id]?.lock == (boot == 1 ? lock : nil))
     }

@@ -207,31 +207,22 @@ struct VolumeTests {
         }
     }
 
-    @Test("sizes, URLs and first-boot settings have limits, and no secret gets into the log")
+    @Test("sizes and URLs have limits, and no secret gets into the log")
     func checksOrigins() throws {
         var pool = try StorageScene()
-        let key = "ssh-ed25519 AAAA me"
         let refused: [(VolumeOrigin, VolumeKind)] = [
             (.empty(.zero), .disk), (.empty(Mebibytes(PoolLimits.volumeMebibytes + 1)), .disk), (.empty(Mebibytes(1)), .iso),
             (.upload(bytes: 0, nil), .iso), (.upload(bytes: -1, nil), .iso), (.upload(bytes: .max, nil), .iso),
             (.download(url: "file:///etc/shadow", nil), .iso), (.download(url: "https://", nil), .iso),
             (.download(url: "https://me:secret@host/a.iso", nil), .iso), (.download(url: "https://host/a b", nil), .iso),
-            (.firstBoot(FirstBoot(hostName: "-a")), .iso), (.firstBoot(FirstBoot(hostName: "a b")), .iso),
-            (.firstBoot(FirstBoot(hostName: "a", keys: ["\(key)\nruncmd: x"])), .iso),
-            (.firstBoot(FirstBoot(hostName: "a", keys: Array(repeating: key, count: 33))), .iso),
-            (.firstBoot(FirstBoot(hostName: "a", address: "10.0.0.7/24; x")), .iso), (.firstBoot(FirstBoot(hostName: "a")), .disk),
             (.adopted(file: "../etc/shadow"), .disk), (.adopted(file: "/etc/shadow"), .disk), (.adopted(file: ".bin/a"), .disk),
         ]
 
         for (origin, kind) in refused {
             expectRefused(pool.scene.apply(.createVolume(try StorageScene.volume("v", origin, kind: kind))), .invalidValue)
         }
-        let boot = FirstBoot(hostName: "web-1", keys: [key], address: "10.0.0.7/24", gateway: "10.0.0.1", nameServers: ["fe80::1"])
-        for (name, origin) in [("a", VolumeOrigin.firstBoot(boot)), ("b", .download(url: "https://host/a.iso", nil))] {
-            _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume(name, origin, kind: .iso))))
-        }
-        let settings = try pool.volume("a")
-        #expect(settings.isFirstBoot && !settings.isApproved)
+        let accepted = try StorageScene.volume("a", .download(url: "https://host/a.iso", nil), kind: .iso)
+        _ = try pool.scene.task(pool.scene.apply(.createVolume(accepted)))
     }
 
     // MARK: Requests

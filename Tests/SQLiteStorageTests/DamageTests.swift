@@ -70,6 +70,17 @@ struct DamageTests {
         #expect(failure(of: folder) == (isDone ? .damaged(path: folder.database, row: row) : nil))
     }
 
+    @Test("a database of a build before the first release is refused, and does not count as damaged")
+    func refusesUnreleasedFormat() throws {
+        let folder = try closedDatabase()
+        let database = try SQLiteDatabase(path: folder.database)
+        try database.execute("PRAGMA application_id = 1331055952")
+        try database.close()
+
+        let reason = if case .cannotOpen(_, let text)? = failure(of: folder) { text } else { "" }
+        #expect(reason.contains("0.1.0"))
+    }
+
     @Test("a newer schema is refused, and the error has both numbers")
     func refusesNewerSchema() throws {
         let folder = try closedDatabase()

@@ -9,7 +9,7 @@ import Testing
 struct SchemaTests {
     /// Schema 1 with a snapshot at 2 and the entries 3 and 4, with their checksums.
     private static let first = """
-        PRAGMA application_id = 1331055952;
+        PRAGMA application_id = 1331055940;
         CREATE TABLE log (log_index INTEGER PRIMARY KEY, term INTEGER NOT NULL, bytes BLOB NOT NULL, checksum INTEGER NOT NULL);
         CREATE TABLE snapshot (log_index INTEGER PRIMARY KEY, term INTEGER NOT NULL, \
         configuration BLOB NOT NULL, data BLOB NOT NULL, checksum INTEGER NOT NULL);
@@ -65,7 +65,7 @@ struct SchemaTests {
 
         #expect(tables.count == 3)
         for table in tables { #expect(Self.first.contains(table + ";")) }
-        #expect(mark == ["1331055952"])
+        #expect(mark == ["1331055940"])
         #expect(version == ["1"])
     }
 }

@@ -9,8 +9,7 @@ import Testing
 
     @Test("a run of a plan is completed, whatever happens between two steps", arguments: 0...2, Death.allCases)
     func survives(steps: Int, death: Death) throws {
-        let scene = PoolSimulation.scene(servers: 3, format: PoolCommand.newestFormat)
-        scene.expect { $0.state.formatVersion >= BackupLimits.format }
+        let scene = PoolSimulation.scene(servers: 3)
         scene.submit(.createMachine(scene.definition("web")), to: try scene.theMaster())
         for command in [SimulatedBackups.target, SimulatedBackups.plan(keeping: BackupRetention(last: 1), isNew: true)] {
             scene.submit(.backup(command), to: try scene.theMaster())

@@ -6,16 +6,18 @@ import Testing
 
 @testable import SimulationKit
 
-/// The old program of these tests has format 1. The new one has format 2, and can rename a server.
+/// The new program of these tests has the next format. The tests pretend that only this format can rename a server.
 @Suite("A pool whose agents support different data formats")
 struct FormatTests {
-    private static let old = 1
-    private static let new = 2
+    private static let old = PoolCommand.newestFormat
+    private static let new = old + 1
+
+    private static func isNew(_ command: PoolCommand) -> Bool { if case .server(_, .rename) = command { true } else { false } }
 
     /// Ends an agent, and starts a program with another newest format.
     private static func install(_ format: Int, on server: SimulatedServer, in scene: PoolSimulation) {
         scene.crash(server)
-        server.coder = SimulatedCoding(newestFormat: format)
+        server.coder = SimulatedCoding(newestFormat: format, isNew: { Self.isNew($0) })
         server.hasHalted = false
         scene.restart(server.id)
     }
@@ -70,7 +72,7 @@ struct FormatTests {
             #expect(scene.state.formatVersion == Self.old)
         }
         let early = scene.checks.committed.count {
-            if case .command(let entry) = $0.content { entry.command.minimumFormat == Self.new } else { false }
+            if case .command(let entry) = $0.content { Self.isNew(entry.command) } else { false }
         }
         Self.install(Self.new, on: order[2], in: scene)
         try load { order.allSatisfy { $0.core?.state.formatVersion == Self.new } }

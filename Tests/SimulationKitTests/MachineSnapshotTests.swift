@@ -13,7 +13,7 @@ import Testing
         let place = RepositoryPlace(kind: .folder, location: PoolSimulation.repositoryLocation, identity: UniqueIdentifier(high: 6, low: 6))
         scene.submit(
             .addRepository(RepositoryDefinition(name: try #require(RepositoryName("main")), place: place)), to: try scene.theMaster())
-        scene.expect { $0.state.activeServers.allSatisfy { $0.sees(place.identity) } && $0.state.formatVersion >= 4 }
+        scene.expect { $0.state.activeServers.allSatisfy { $0.sees(place.identity) } }
         var random = SplitMix64(seed: 1)
         let definition = RandomSnapshots.machine("web", in: try #require(scene.state.repositories.values.first), scene.state, &random)
         scene.checks.disks[definition.uuid] = definition.requirements.disks

@@ -79,11 +79,11 @@ struct TrafficTests {
         #expect(await rates() == [[nil, nil, 0, 0], [nil, nil, nil, nil]])
     }
 
-    @Test("a file of an earlier version stays readable, and is continued")
+    @Test("a file of 0.1.0 stays readable, and is continued")
     func readsEarlierFiles() async throws {
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        // One slot: its start, one machine, the machine's number, 500 thousandths of a CPU, 512 MiB.
-        let words: [UInt32] = [UInt32(Self.start), 0, 1, 1, 0, 500, 512]
+        // One slot: its start, one machine, the machine's number, 500 thousandths of a CPU, 512 MiB, four unknown rates.
+        let words: [UInt32] = [UInt32(Self.start), 0, 1, 1, 0, 500, 512, 0xBF80_0000, 0xBF80_0000, 0xBF80_0000, 0xBF80_0000]
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try words.withUnsafeBytes { Data($0) }.write(to: URL(filePath: "\(folder)/seconds-\(Self.start / 3_600)"))
 

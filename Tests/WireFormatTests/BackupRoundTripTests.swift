@@ -79,8 +79,7 @@ struct BackupRoundTripTests {
         }
 
         #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).backups == state.backups)
-        #expect(
-            state.backups.jobs.count == 3 && !state.backups.allResults.isEmpty && PoolCommand.backup(.removePlan(name)).minimumFormat == 4)
+        #expect(state.backups.jobs.count == 3 && !state.backups.allResults.isEmpty)
         _ = ComparedState(state, round: 0).digest { parts in
             #expect(parts.backups.targets[name]?.access == access.withoutSecrets)
             return []

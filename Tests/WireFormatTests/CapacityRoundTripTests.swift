@@ -10,7 +10,7 @@ import WireFormat
 struct CapacityRoundTripTests {
     private let change = CapacityChange(admission: .refuse, isBalanceAutomatic: true, balanceThreshold: 35, balanceQuietSeconds: 60)
 
-    @Test("the commands are kept in an entry, and need data format 3")
+    @Test("the commands are kept in an entry")
     func roundTripsCommands() throws {
         var (all, one) = (PoolSettingsChange(), PoolSettingsChange())
         (all.capacity, one.capacity) = (change, CapacityChange(admission: .warn))
@@ -19,7 +19,7 @@ struct CapacityRoundTripTests {
         for command in [PoolCommand.changeSettings(all), .changeSettings(one), .maintain(.balance([move])), .maintain(.balance([]))] {
             let entry = PoolEntry(command: command, principal: .master(ServerID(1)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft && command.minimumFormat == 3)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
         }
     }
 

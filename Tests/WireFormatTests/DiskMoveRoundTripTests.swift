@@ -5,15 +5,13 @@ import Testing
 
 @Suite("Moves of disks on the wire")
 struct DiskMoveRoundTripTests {
-    @Test("the requests keep their repository, and need format 4")
+    @Test("the requests keep their repository")
     func requests() throws {
         let repository = RepositoryReference.named(try #require(RepositoryName("fast")))
         let wish = MigrationRequest(to: nil, bandwidth: 5, repository: repository)
 
         #expect(try WireMigrateMachine(wish).model() == wish)
         #expect(try WireVolumeRequest(.numbered(VolumeID(3)), .move(to: repository)).model() == .move(to: repository))
-        #expect(PoolCommand.migrateMachine(VirtualMachineID(1), wish).minimumFormat == 4)
-        #expect(PoolCommand.volume(.numbered(VolumeID(3)), .move(to: repository)).minimumFormat == 4)
     }
 
     @Test("the call of a connection keeps its lane")

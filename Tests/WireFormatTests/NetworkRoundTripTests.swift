@@ -36,7 +36,7 @@ import WireFormat
         port = PortObservation(address: 2, isFiltered: true, seen: [address], dropped: Forgery.allCases)
     }
 
-    @Test("every command, and each needs the format of networks")
+    @Test("every command")
     mutating func commands() throws {
         var change = NetworkChange()
         var interface = InterfaceChange(of: 2)
@@ -80,7 +80,6 @@ import WireFormat
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
 
             #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft, "\(command)")
-            #expect(command.minimumFormat == NetworkLimits.format, "\(command)")
         }
     }
 

@@ -17,7 +17,7 @@ struct NextStartRoundTripTests {
         factor = try #require(SecondFactor(secret: [UInt8](repeating: 1, count: 20), recoveryCodes: [digest], usedSteps: [9, 8]))
     }
 
-    @Test("the commands are kept in an entry, and need data format 5")
+    @Test("the commands are kept in an entry")
     func roundTripsCommands() throws {
         var saving = MachineChange()
         var discarding = MachineChange()
@@ -36,7 +36,7 @@ struct NextStartRoundTripTests {
         for command in commands {
             let entry = PoolEntry(command: command, principal: .master(ServerID(1)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft && command.minimumFormat == 5)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
         }
     }
 

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Protection in the log and in a snapshot")
 struct ProtectionWireTests {
-    @Test("each new command needs format 3, and is decoded as it was")
+    @Test("each command is decoded as it was")
     func roundTripsCommands() throws {
         let reports: [LeaseReport] = [
             .holder(HolderReport(state: .noWatchdog, seesSlots: true, asOf: LogIndex(7), isFrozen: true, freezeCount: 2)), .renewal(.none),
@@ -25,7 +25,6 @@ struct ProtectionWireTests {
         commands.append(.server(.numbered(ServerID(2)), .fence(SessionNumber(3))))
 
         for command in commands {
-            #expect(command.minimumFormat == 3)
             #expect(try WireCommand(serializedBytes: try WireCommand(command).serializedBytes() as [UInt8]).model() == command)
         }
     }

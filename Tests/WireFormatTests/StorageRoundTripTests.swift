@@ -138,7 +138,7 @@ struct StorageRoundTripTests {
                     contents: number(2, &random) == 0 ? nil : WireSamples.contents,
                     owner: number(2, &random) == 0 ? nil : AccountID(random.next()),
                     group: number(2, &random) == 0 ? nil : GroupID(number(3, &random)), isApproved: number(2, &random) == 0,
-                    isFirstBoot: number(2, &random) == 0, reserved: Mebibytes(Int(number(99, &random))), changedAt: LogIndex(random.next()))
+                    reserved: Mebibytes(Int(number(99, &random))), changedAt: LogIndex(random.next()))
             )
             let steps: [StorageJobSubject] = [
                 .prepare(RepositoryID(random.next())), .resize(VolumeID(index), Mebibytes(Int(number(99, &random)))),

@@ -121,13 +121,11 @@ extension WireSamples {
 
     private static func volumes() throws -> [VolumeDefinition] {
         let original = VolumeReference.named(try #require(VolumeName("debian")))
-        let boot = FirstBoot(
-            hostName: "web01", keys: ["ssh-ed25519 AAAA me"], address: "10.0.0.7/24", gateway: "10.0.0.1", nameServers: ["10.0.0.2", "::1"])
         let origins: [VolumeOrigin] = [
             .empty(Mebibytes(40_960)), .copy(of: original, size: nil), .copy(of: .numbered(VolumeID(7)), size: Mebibytes(9)),
             .upload(bytes: 1 << 40, nil), .upload(bytes: 1, try digest(5)), .download(url: "https://host/debian.iso", nil),
-            .download(url: "http://host/debian.iso", try digest(6)), .imported(from: original, member: "disk.vmdk"), .firstBoot(boot),
-            .firstBoot(FirstBoot(hostName: "a")), .adopted(file: "running_pool/web01/System.img"),
+            .download(url: "http://host/debian.iso", try digest(6)), .imported(from: original, member: "disk.vmdk"),
+            .adopted(file: "running_pool/web01/System.img"),
             .restored(entry: "7-1-web", size: Mebibytes(8)),
         ]
         return try origins.enumerated().map { number, origin in
@@ -135,7 +133,6 @@ extension WireSamples {
                 name: try #require(VolumeName("v\(number)")), kind: VolumeKind.allCases[number % 4],
                 repository: .numbered(RepositoryID(9)), origin: origin, group: number % 2 == 0 ? .numbered(GroupID(4)) : nil)
             definition.isRaw = number == 1
-            definition.isFirstBoot = number == 2
             definition.isPrivate = number == 3
             return definition
         }

@@ -4,8 +4,10 @@ internal import AgentPorts
 enum StorageSchema {
     /// The newest schema that this agent supports.
     static let version = migrations.count
-    /// The identification of our files (`PRAGMA application_id`): "OVMP".
-    private static let applicationID = 0x4F56_4D50
+    /// The identification of our files (`PRAGMA application_id`): "OVMD".
+    private static let applicationID = 0x4F56_4D44
+    /// "OVMP": the builds before 0.1.0 have used the same numbers for other data formats.
+    private static let unreleasedID = 0x4F56_4D50
 
     /// `migrations[n]` converts schema n to schema n + 1. Never change a released one.
     private static let migrations: [String] = [
@@ -28,6 +30,14 @@ enum StorageSchema {
     static func bringUpToDate(_ database: SQLiteDatabase, path: String) throws {
         let found = try number("user_version", of: database)
         let mark = try number("application_id", of: database)
+        guard mark != unreleasedID else {
+            throw LogStoreError.cannotOpen(
+                path: path,
+                reason: """
+                    A development build before ovm 0.1.0 has written it, and no release reads that format. \
+                    Move the data directory aside, then set up a new pool or join one.
+                    """)
+        }
         guard mark == applicationID, found > 0 else { throw LogStoreError.damaged(path: path, row: "header") }
         guard found <= version else { throw LogStoreError.schemaTooNew(found: found, supported: version) }
         try migrate(database, from: found)

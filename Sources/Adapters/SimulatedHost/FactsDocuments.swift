@@ -144,7 +144,6 @@ extension FactsDocument {
         var facts = ServerFacts(
             totalMemory: capacity.memory, reservedMemory: capacity.reserve, processors: capacity.processors, cards: capacity.cards,
             bridges: capacity.bridges, storageRoots: capacity.storageRoots, domainTypes: capacity.domainTypes, hypervisor: hypervisor,
-            // A host of an older build reports no CPU data.
             processor: processor == nil ? nil : capacity.processor)
         facts.devices = capacity.devices
         return facts

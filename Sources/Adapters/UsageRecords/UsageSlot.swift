@@ -81,14 +81,11 @@ extension UsageLevel {
     static let zero = UsageLevel(processors: 0, memory: 0)
 }
 
-// The bytes of a slot in a file: its start, the number of machines, and for each machine its number, processors and memory. If the number
-// of machines has the traffic bit, four rates follow for each machine: floating-point numbers of 32 bits, with -1 for an unknown rate.
+// The bytes of a slot in a file: its start, the number of machines, and for each machine its number, processors, memory and four rates.
+// The rates are floating-point numbers of 32 bits, with -1 for an unknown rate.
 extension UsageSlot {
     private static let headBytes = 12
-    private static let levelBytes = 16
-    private static let trafficBytes = 16
-    /// Slots of earlier versions do not have it.
-    private static let trafficBit: UInt32 = 1 << 31
+    private static let levelBytes = 32
 
     /// The position of a rate among the bytes of a level.
     private static func offset(of flow: Traffic.Flow) -> Int {
@@ -104,7 +101,7 @@ extension UsageSlot {
         var bytes: [UInt8] = []
         func add(_ value: some FixedWidthInteger) { withUnsafeBytes(of: value.littleEndian) { bytes += $0 } }
         add(start)
-        add(UInt32(levels.count) | Self.trafficBit)
+        add(UInt32(levels.count))
         for (machine, level) in levels.sorted(by: { $0.key < $1.key }) {
             add(machine.number)
             add(UInt32(clamping: level.processors))
@@ -124,19 +121,14 @@ extension UsageSlot {
         }
         guard rest.count >= Self.headBytes else { return nil }
         let start = number(Int64.self, at: 0)
-        let marked = number(UInt32.self, at: 8)
-        let hasTraffic = marked & Self.trafficBit != 0
-        let count = Int(marked & ~Self.trafficBit)
-        let size = Self.levelBytes + (hasTraffic ? Self.trafficBytes : 0)
-        let end = Self.headBytes + count * size
+        let count = Int(number(UInt32.self, at: 8))
+        let end = Self.headBytes + count * Self.levelBytes
         guard start > 0, count <= Self.mostMachines, rest.count >= end else { return nil }
         var levels: [VirtualMachineID: UsageLevel] = [:]
-        for offset in stride(from: Self.headBytes, to: end, by: size) {
+        for offset in stride(from: Self.headBytes, to: end, by: Self.levelBytes) {
             let machine = VirtualMachineID(number(UInt64.self, at: offset))
             guard wanted == nil || wanted == machine else { continue }
-            let traffic = Traffic { flow in
-                hasTraffic ? Double(Float(bitPattern: number(UInt32.self, at: offset + Self.offset(of: flow)))) : nil
-            }
+            let traffic = Traffic { flow in Double(Float(bitPattern: number(UInt32.self, at: offset + Self.offset(of: flow)))) }
             levels[machine] = UsageLevel(
                 processors: Int(number(UInt32.self, at: offset + 8)), memory: Int(number(UInt32.self, at: offset + 12)), traffic: traffic)
         }

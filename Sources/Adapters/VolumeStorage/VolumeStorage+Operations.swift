@@ -92,9 +92,6 @@ extension VolumeStorage {
             return try await importDisk(work(place), package, member, digest)
         case .export(let place, let disks, let recipe):
             return try await ExportWriter(storage: self, work: work(place)).write(disks, recipe)
-        case .writeFirstBoot:
-            throw .failed(
-                VolumeError(.other, "An earlier version of ovm asked for this seed image. Delete the machine, and create it again."))
         case .adopt(let place):
             let work = work(place)
             return try await threads.run { (_) throws(StorageStop) in try work.engine.adopt(place, as: attempt) }

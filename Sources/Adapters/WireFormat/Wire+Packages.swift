@@ -52,10 +52,6 @@ extension WirePackagedMachine {
         system = machine.system?.rawValue ?? ""
         domainType = machine.domainType?.rawValue ?? ""
         omissions = machine.omissions.map { omission in .with { ($0.kind, $0.subject) = (omission.kind.rawValue, omission.subject) } }
-        guard machine.interfaces.contains(where: { $0 != PackagedMachine.Interface(network: "") }) else {
-            interfaces = Int64(machine.interfaces.count)
-            return
-        }
         networks = machine.interfaces.map { interface in
             .with {
                 $0.network = interface.network
@@ -78,14 +74,10 @@ extension WirePackagedMachine {
         machine.firmware = try word(firmware, "packaged_machine.firmware")
         machine.system = try word(system, "packaged_machine.system")
         machine.domainType = try word(domainType, "packaged_machine.domain_type")
-        guard (0...Int64(PackagedMachine.mostElements)).contains(interfaces), networks.allSatisfy({ $0.address >> 48 == 0 }) else {
-            throw .outOfRange("packaged_machine.interfaces")
+        guard networks.allSatisfy({ $0.address >> 48 == 0 }) else { throw .outOfRange("packaged_machine.networks") }
+        machine.interfaces = networks.map {
+            PackagedMachine.Interface(network: $0.network, address: $0.hasAddress ? $0.address : nil, isUnplugged: $0.isUnplugged)
         }
-        machine.interfaces =
-            Array(repeating: PackagedMachine.Interface(network: ""), count: Int(interfaces))
-            + networks.map {
-                PackagedMachine.Interface(network: $0.network, address: $0.hasAddress ? $0.address : nil, isUnplugged: $0.isUnplugged)
-            }
         machine.omissions = try omissions.converted { (wire) throws(WireError) in
             guard let kind = ImportOmission.Kind(rawValue: wire.kind) else { throw .unknown("packaged_machine.omissions") }
             return ImportOmission(kind, wire.subject)

@@ -134,23 +134,6 @@ extension WireRepositoryRequest {
 
 // MARK: Volumes
 
-extension WireFirstBoot {
-    init(_ settings: FirstBoot) {
-        self.init()
-        hostName = settings.hostName
-        keys = settings.keys
-        if let known = settings.address { address = known }
-        if let known = settings.gateway { gateway = known }
-        nameServers = settings.nameServers
-    }
-
-    var model: FirstBoot {
-        FirstBoot(
-            hostName: hostName, keys: keys, address: hasAddress ? address : nil, gateway: hasGateway ? gateway : nil,
-            nameServers: nameServers)
-    }
-}
-
 extension WireVolumeOrigin {
     init(_ origin: VolumeOrigin) {
         self.init()
@@ -178,7 +161,6 @@ extension WireVolumeOrigin {
                 $0.member = member
             }
         case .exported(let recipe): exported = WireExportRecipe(recipe)
-        case .firstBoot(let settings): firstBoot = WireFirstBoot(settings)
         case .adopted(let file): adopted = file
         case .backup(let source): backup = WireBackupSource(source)
         case .restored(let entry, let size): restored = .with { ($0.entry, $0.mebibytes) = (entry, Int64(size.count)) }
@@ -196,7 +178,6 @@ extension WireVolumeOrigin {
         case .download(let wire): return .download(url: wire.url, try WireField.expectedDigest(wire.digest))
         case .imported(let wire): return .imported(from: try WireField.volume(wire.original), member: wire.member)
         case .exported(let wire): return .exported(try wire.model())
-        case .firstBoot(let wire): return .firstBoot(wire.model)
         case .adopted(let file): return .adopted(file: file)
         case .backup(let wire): return .backup(try wire.model())
         case .restored(let wire): return .restored(entry: wire.entry, size: try WireField.size(wire.mebibytes, "volume.restored"))
@@ -213,7 +194,6 @@ extension WireCreateVolume {
         repository = WireField.text(definition.repository)
         origin = WireVolumeOrigin(definition.origin)
         isRaw = definition.isRaw
-        isFirstBoot = definition.isFirstBoot
         isPrivate = definition.isPrivate
         if let reference = definition.group { group = WireField.text(reference) }
     }
@@ -223,7 +203,6 @@ extension WireCreateVolume {
             name: try WireField.volumeName(name), kind: try WireField.volumeKind(kind), repository: try WireField.repository(repository),
             origin: try origin.model(), group: hasGroup ? try WireField.group(group) : nil)
         definition.isRaw = isRaw
-        definition.isFirstBoot = isFirstBoot
         definition.isPrivate = isPrivate
         return definition
     }

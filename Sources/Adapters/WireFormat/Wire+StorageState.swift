@@ -95,7 +95,6 @@ extension WireVolumeState {
         if let known = volume.contents { contents = WirePackageContents(known) }
         owners = WireOwners(ObjectOwners(owner: volume.owner, group: volume.group))
         isApproved = volume.isApproved
-        isFirstBoot = volume.isFirstBoot
         reservedMebibytes = Int64(volume.reserved.count)
         changedAt = volume.changedAt.number
         createdAt = volume.createdAt.milliseconds
@@ -120,7 +119,7 @@ extension WireVolumeState {
             id: VolumeID(id), name: try WireField.volumeName(name), kind: try WireField.volumeKind(kind),
             repository: RepositoryID(repository), file: file, size: try WireField.size(mebibytes, "volume.mebibytes"),
             state: try stateModel(), digest: try WireField.expectedDigest(digest), contents: hasContents ? try contents.model() : nil,
-            owner: owners.owner, group: owners.group, isApproved: isApproved, isFirstBoot: isFirstBoot,
+            owner: owners.owner, group: owners.group, isApproved: isApproved,
             reserved: try WireField.size(reservedMebibytes, "volume.reserved_mebibytes"), changedAt: LogIndex(changedAt))
         (volume.createdAt, volume.madeWith) = (PoolTime(milliseconds: createdAt), hasMadeWith ? VirtualMachineID(madeWith) : nil)
         volume.wasReady = wasReady

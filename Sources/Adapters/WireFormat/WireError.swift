@@ -21,9 +21,9 @@ package struct WireError: Error, Hashable, Sendable {
 /// The versions of stored and sent data. They only grow.
 package enum WireVersion {
     /// The newest version of the frames between agents. The HELLO of an agent contains it. Two agents use the older version of both.
-    package static let frames: UInt32 = 1
-    /// The oldest version of frames that this agent supports.
-    package static let oldestFrames: UInt32 = 1
+    package static let frames: UInt32 = 2
+    /// The oldest version of frames that this agent supports. Only the builds before 0.1.0 have version 1.
+    package static let oldestFrames: UInt32 = 2
     /// The version of snapshots.
     package static let stateSnapshot: UInt32 = 1
 }

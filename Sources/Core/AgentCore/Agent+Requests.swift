@@ -53,7 +53,7 @@ extension Agent {
     }
 
     /// The format never falls. So a command that passes this check is also safe at its later place in the log.
-    private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: command.minimumFormat) }
+    private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: coder.minimumFormat(of: command)) }
 
     private func mustWait(_ entry: PoolEntry) -> Bool {
         duties.postpones(entry.command, state, as: identity.server, settings.raft, at: now.monotonic)

@@ -109,7 +109,6 @@ struct JobOperations {
                 self.place(of: disk.volume).map { ExportSource($0, size: state.volumes[disk.volume]?.size ?? .zero) }
             }
             return sources.count == recipe.disks.count ? .export(place, from: sources, recipe) : nil
-        case .firstBoot(let settings): return .writeFirstBoot(place, settings)
         case .adopted: return .adopt(place)
         case .backup(let source): return state.backups.targets[source.target].map { .fetch(place, source, $0.access) }
         case .restored(let entry, _): return .restore(place, entry: entry)
@@ -136,7 +135,7 @@ extension StorageOperation {
     var phase: TaskPhase {
         switch self {
         case .prepare, .takeOver: .preparingStorage
-        case .create, .writeFirstBoot, .restore: .creatingVolume
+        case .create, .restore: .creatingVolume
         case .backup(let operation): operation.work.isExclusive ? .tendingBackups : .backingUp
         case .copy, .snapshot, .keepMemory, .restoreMemory: .copying
         case .receive: .receiving

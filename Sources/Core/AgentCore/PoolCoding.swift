@@ -8,6 +8,8 @@ package import RaftCore
 package protocol PoolCoding: PoolStateDecoding {
     /// The newest data format that this program can read and apply.
     var newestFormat: Int { get }
+    /// The oldest data format that has this command.
+    func minimumFormat(of command: PoolCommand) -> Int
 
     func bytes(of entry: PoolEntry) -> [UInt8]
     /// The bytes for the disk and the peers. They contain `PoolEntry.bytes` unchanged.
@@ -16,8 +18,9 @@ package protocol PoolCoding: PoolStateDecoding {
 }
 
 extension PoolCoding {
-    // Only a coder that simulates another version of the program replaces this.
+    // Only a coder that simulates another version of the program replaces these two.
     package var newestFormat: Int { PoolCommand.newestFormat }
+    package func minimumFormat(of command: PoolCommand) -> Int { command.minimumFormat }
 
     /// The size of an entry in the log and on the network, in bytes. It includes the index, the term and the lengths.
     package func size(of entry: PoolEntry) -> Int { (entry.bytes ?? bytes(of: entry)).count + PoolLimits.entryEnvelopeBytes }

@@ -63,7 +63,7 @@ package struct PowerKeeper: Sendable {
         for server: Server?, _ state: PoolState, isLeading: Bool, lastLed: MonotonicInstant, evacuation: Duration, at now: MonotonicInstant
     ) -> Action? {
         if let shutdownBegan {
-            guard let server, state.formatVersion >= MaintenanceCommand.format, now - lastLed < Self.masterLimit else { return .stop }
+            guard let server, now - lastLed < Self.masterLimit else { return .stop }
             guard server.maintenance.isShuttingDown else { return now - shutdownBegan < Self.masterLimit ? nil : .stop }
             let isEvacuating = state.maintenanceJob(of: server.id)?.kind == .shutDownServer
             return isEvacuating && now - shutdownBegan < Self.limit(evacuation: evacuation) ? nil : .stop

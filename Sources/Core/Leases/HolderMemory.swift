@@ -78,13 +78,10 @@ package struct HolderMemory: Hashable, Sendable {
         freezeCount = reader.word()
         beatCounter = reader.word()
         pauses = reader.list { Pauses(domain: UInt32($0.number(upTo: Int(UInt32.max))), count: $0.number(upTo: 255)) }
-        // The holder of an earlier version has saved no more.
-        if !reader.isAtEnd { stoppedDomains = reader.list { UInt32($0.number(upTo: Int(UInt32.max))) } }
-        if !reader.isAtEnd {
-            slots = SlotMemory(from: &reader)
-            isAppealing = reader.flag()
-            isThawedByHand = reader.flag()
-        }
+        stoppedDomains = reader.list { UInt32($0.number(upTo: Int(UInt32.max))) }
+        slots = SlotMemory(from: &reader)
+        isAppealing = reader.flag()
+        isThawedByHand = reader.flag()
         guard reader.isSound else { return nil }
     }
 }

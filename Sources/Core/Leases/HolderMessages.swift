@@ -182,11 +182,9 @@ extension HolderStatus {
         asOf = reader.index()
         freezeCount = reader.word()
         for flag in Self.flags { self[keyPath: flag] = reader.flag() }
-        if !reader.isAtEnd {
-            lastBeat = reader.word()
-            hasSeenFence = reader.flag()
-            hasNewSlots = reader.flag()
-        }
+        lastBeat = reader.word()
+        hasSeenFence = reader.flag()
+        hasNewSlots = reader.flag()
         guard reader.isSound else { return nil }
     }
 }

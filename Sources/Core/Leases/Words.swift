@@ -70,8 +70,6 @@ struct WordReader {
 
     init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
-    var isAtEnd: Bool { rest.isEmpty }
-
     mutating func word() -> UInt64 {
         guard rest.count >= 8 else { return refuse(0) }
         defer { rest = rest.dropFirst(8) }

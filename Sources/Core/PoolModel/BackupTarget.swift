@@ -14,7 +14,6 @@ package struct BackupName: Hashable, Comparable, Sendable, TextArgument {
 
 /// The limits of backups. They are part of the format, like `PoolLimits`.
 package enum BackupLimits {
-    package static let format = 4
     package static let targets = 16
     package static let plans = 64
     package static let targetsOfPlan = 4

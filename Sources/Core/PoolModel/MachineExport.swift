@@ -44,7 +44,7 @@ package struct ExportRequest: Hashable, Sendable {
     }
 }
 
-/// The values that an import needs to make the same machine again. Exports have them since data format 5.
+/// The values that an import needs to make the same machine again.
 package struct ExportedGuest: Hashable, Sendable {
     package let uuid: UniqueIdentifier
     package let system: GuestSystem?

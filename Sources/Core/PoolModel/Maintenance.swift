@@ -16,9 +16,6 @@ package enum MaintenanceCommand: Hashable, Sendable {
     case giveUp(TaskID, step: Int, cause: Message)
     /// A report of a server about itself, in its current session.
     case report(ServerID, SessionNumber, PowerReport)
-
-    /// The oldest data format that has these commands.
-    package static let format = 3
 }
 
 /// A server's report about its shutdown or its reboot.

@@ -1,7 +1,5 @@
 /// The limits of networks. They are part of the format version, as `PoolLimits` are.
 package enum NetworkLimits {
-    /// The data format that has networks and cloud-init settings.
-    package static let format = 5
     package static let networks = 512
     package static let groups = 64
     package static let vlans = 1...4_094

@@ -1,8 +1,5 @@
 /// Settings that a virtual machine gets at its next boot. Its domain cannot take them while it runs.
 package struct NextStart: Hashable, Sendable {
-    /// The data format that has saved changes, and the times of boots.
-    package static let format = 5
-
     /// A whole vm.cfg. Its disks and interfaces count only with `devices`.
     package let configuration: String
     /// Without disks and interfaces.

@@ -1,8 +1,5 @@
 /// The virtual IP address at which people reach the pool. It moves between the servers.
 package struct PoolAddress: Hashable, Sendable, CustomStringConvertible {
-    /// The oldest data format with such an address.
-    package static let format = 6
-
     package let ip: IPAddress
     /// A server holds the address on its interface in this subnet.
     package let subnet: Subnet

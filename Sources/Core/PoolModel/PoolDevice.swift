@@ -13,8 +13,6 @@ package struct PoolDevice: Hashable, Sendable {
         }
     }
 
-    /// The first data format with devices.
-    package static let format = 6
     package static let limit = 256
     package static let limitOfMachine = 8
 

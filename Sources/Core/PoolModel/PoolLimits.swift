@@ -1,10 +1,6 @@
 /// The limits of a pool. They are checked when commands are applied, so they are part of the format version. Another value needs a new
 /// version.
 package enum PoolLimits {
-    /// The data format that keeps a volume for as long as a machine has its path, and that lists the secrets of removed servers.
-    package static let securityFormat = 6
-    /// The data format from which generation IDs change. Until then, the ID of a machine is its UUID.
-    package static let generationIDFormat = 6
     package static let servers = 64
     package static let machines = 10_000
     package static let configurationBytes = 64 * 1024

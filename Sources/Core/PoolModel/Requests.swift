@@ -109,87 +109,13 @@ package enum GroupRequest: Hashable, Sendable {
 }
 
 // An agent ends if the log has a command that it cannot read. So each command has a minimum format, and no agent proposes a command while
-// the pool's format is lower. A new field of an old command needs a case of its own here, with a `where` clause.
+// the pool's format is lower.
 extension PoolCommand {
     /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
-    package static let newestFormat = 6
+    package static let newestFormat = 1
 
-    /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
-    package var minimumFormat: Int {
-        switch self {
-        case .network: NetworkLimits.format
-        case .device: PoolDevice.format
-        case .createMachine(let definition) where !definition.requirements.devices.isEmpty: PoolDevice.format
-        case .machine(_, .change(let change)) where change.configuration?.requirements.devices.isEmpty == false: PoolDevice.format
-        case .addressReported: PoolAddress.format
-        case .addRepository(let definition) where definition.source != nil: StorageSource.format
-        case .backup(.putTarget(let target, _)) where target.access.source != nil: StorageSource.format
-        case .repository(_, .source), .repository(_, .lock), .repository(_, .unlock): StorageSource.format
-        case .changeSettings(let change) where change.address != nil || change.addressName != nil: PoolAddress.format
-        case .machine(_, .change(let change)) where change.renewsGenerationID: PoolLimits.generationIDFormat
-        case .changeSettings(let change) where change.requiresSecondFactor != nil: SecondFactor.format
-        case .machine(_, .change(let change)) where change.nextStart != nil: NextStart.format
-        case .createMachine(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
-        case .createTemplate(let definition) where definition.volumes.contains(where: \.isImportedCD): 5
-        case .createMachine(let definition) where definition.hasNetworkSettings: NetworkLimits.format
-        case .restore(.create(let command, let details)): details.reduce(max(4, command.minimumFormat)) { max($0, $1.minimumFormat) }
-        case .machine(_, .changeDevice(let change)) where change.interfaces.haveNetworkSettings: NetworkLimits.format
-        case .machine(_, .change(let change)) where change.configuration?.requirements.interfaces.haveNetworkSettings == true:
-            NetworkLimits.format
-        case .createTemplate(let definition) where definition.requirements.interfaces.haveNetworkSettings: NetworkLimits.format
-        case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.haveNetworkSettings: NetworkLimits.format
-        case .restore(.attach(_, let change, _)) where change.interfaces.haveNetworkSettings: NetworkLimits.format
-        case .restore(.test(_, let definition, _)) where definition.hasNetworkSettings: NetworkLimits.format
-        case .machine(_, .snapshot(.rollBack(let rollback))) where rollback.change.requirements.interfaces.haveNetworkSettings:
-            NetworkLimits.format
-        case .machine(_, .openConsole(_, .thumbnail)): PoolLimits.securityFormat
-        case .lease, .server(_, .fence): 3
-        case .volume(_, .move): 4
-        case .machine(_, .migrate(let wish)) where wish.repository != nil: 4
-        case .changeSettings(let change) where change.availability != nil: 3
-        case .createMachine(let definition) where definition.protection != .auto: 3
-        case .machine(_, .change(let change)) where change.protection != nil: 3
-        case .changeSettings(let change) where change.capacity != CapacityChange(): 3
-        case .join(let request) where request.server.roles.isEmpty: 3
-        case .createPool, .raiseFormat, .recoverPool, .changeSettings, .cancelTask, .createMachine, .createRule, .createAccount,
-            .createGroup, .addRepository, .createVolume, .createTemplate, .hello, .released, .sessionBlocked, .serverFacts,
-            .unmanagedDomains, .reachability, .observed, .migrationReported, .leftoverGone, .savedStateRemoved, .storageReported,
-            .disksResolved, .rotateAuthority, .replaceAuthority, .setCertificate, .createToken, .revokeToken, .join:
-            1
-        case .machine(_, let request):
-            switch request {
-            case .export(let export): export.guest == nil ? 4 : 5
-            case .start, .stop, .reboot, .pause, .unpause, .suspend, .resume, .migrate, .change, .changeDevice, .putTag, .deleteTag,
-                .openConsole, .resetStatus, .lock, .assign, .delete:
-                1
-            case .snapshot: 4
-            case .guest: NetworkLimits.format
-            }
-        case .account(_, let request):
-            switch request {
-            case .revoke, .replaceToken, .addToken, .removeToken, .setPassword, .setLocked, .setRole, .setGroups, .setExpiry,
-                .setExternalIdentity:
-                1
-            case .changeKeys: NetworkLimits.format
-            case .secondFactor: SecondFactor.format
-            }
-        case .server(_, .maintenance), .server(_, .declareDead), .server(_, .remove): 1
-        case .server(_, .rename): 2
-        case .maintain: MaintenanceCommand.format
-        case .restore: 4
-        case .rule(_, .change), .rule(_, .delete): 1
-        case .group(_, .rename), .group(_, .setQuota), .group(_, .delete): 1
-        case .repository(_, .rename), .repository(_, .overcommit), .repository(_, .emptyBin), .repository(_, .remove): 1
-        case .volume(_, .resize), .volume(_, .approve), .volume(_, .rename), .volume(_, .assign), .volume(_, .adoptFile),
-            .volume(_, .delete):
-            1
-        case .backup: BackupLimits.format
-        case .alerts(.configure), .alerts(.report), .alerts(.delivered), .alerts(.handle): 3
-        case .alerts(.dismissSecrets): PoolLimits.securityFormat
-        case .template(_, .approve), .template(_, .delete): 1
-        case .template(_, .change): 5
-        }
-    }
+    /// The oldest data format that has this command, with all fields that it uses and all commands inside it.
+    package var minimumFormat: Int { 1 }
 }
 
 extension PoolCommand {
@@ -206,17 +132,9 @@ extension PoolCommand {
     }
 }
 
-extension MachineDefinition {
-    fileprivate var hasNetworkSettings: Bool { cloudInit != nil || !firewall.isEmpty || requirements.interfaces.haveNetworkSettings }
-}
-
 extension VolumeDefinition {
     /// Whether it is an ISO file from a package.
     package var isImportedCD: Bool { if case .imported = origin { kind == .iso } else { false } }
-}
-
-extension [InterfaceRequirement] {
-    fileprivate var haveNetworkSettings: Bool { contains { $0.vlan != nil || $0.isRestored || $0.settings != InterfaceSettings() } }
 }
 
 // Requests by number, for callers that have looked the object up.

@@ -2,8 +2,6 @@
 ///
 /// Its description and its mirror show nothing, so that it cannot get into a log or into a test's output.
 package struct SecondFactor: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
-    /// The data format that has second factors.
-    package static let format = 5
     /// RFC 4226 asks for at least 128 bits.
     package static let secretBytes = 16...64
     package static let recoveryCodeCount = 10

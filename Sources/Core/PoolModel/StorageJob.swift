@@ -135,7 +135,6 @@ package enum StorageOperation: Hashable, Sendable {
     case importDisk(VolumePlace, from: VolumePlace, member: PackageMember, digest: SHA256Digest? = nil)
     /// Makes a file of an export. The findings have its length and its digest.
     case export(VolumePlace, from: [ExportSource], ExportRecipe)
-    case writeFirstBoot(VolumePlace, FirstBoot)
     /// Writes the note of an existing file, and finds its size.
     case adopt(VolumePlace)
     case resize(VolumePlace, to: Mebibytes)

@@ -1,7 +1,5 @@
 // Root passes the parts of a source to other programs. So no part may be an option or a separator of these.
 extension StorageSource {
-    /// The first data format with sources and locks.
-    package static let format = 6
     private static let mostHosts = 16
     private static let textBytes = 255
 

@@ -96,23 +96,3 @@ package struct TemplateChange: Hashable, Sendable {
         self.configuration = configuration
     }
 }
-
-/// The content of a seed image that was a volume, before data format 5. Only old entries of the log have it. `CloudInit` replaces it.
-package struct FirstBoot: Hashable, Sendable {
-    /// 1 to 63 letters, digits and hyphens.
-    package let hostName: String
-    /// Public SSH keys, at most 32 of 16 KiB in all.
-    package let keys: [String]
-    /// `ADDRESS/PREFIX`. Nil uses DHCP.
-    package let address: String?
-    package let gateway: String?
-    package let nameServers: [String]
-
-    package init(hostName: String, keys: [String] = [], address: String? = nil, gateway: String? = nil, nameServers: [String] = []) {
-        self.hostName = hostName
-        self.keys = keys
-        self.address = address
-        self.gateway = gateway
-        self.nameServers = nameServers
-    }
-}

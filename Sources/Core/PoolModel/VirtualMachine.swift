@@ -43,7 +43,7 @@ package struct VirtualMachine: Hashable, Sendable {
     package var lastCrash: GuestCrash?
     /// The leftovers of ended migrations on servers, oldest first.
     package var leftovers: [MachineLeftover] = []
-    /// The beginning of the last attempt to migrate it. Nil if there was none since the pool has data format 3.
+    /// The beginning of the last attempt to migrate it. Nil if there was none.
     package var migratedAt: PoolTime?
     /// The newest epoch of a placement, or of an attempt to migrate.
     package var epoch = PlacementEpoch.none

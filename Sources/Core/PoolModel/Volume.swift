@@ -32,7 +32,7 @@ package enum VolumeKind: String, Hashable, Sendable, CaseIterable {
     case package
     /// A disk or the memory in a snapshot of a machine. No machine opens it.
     case snapshot
-    /// A file that clients download to take a machine out of the pool, or a temporary copy of a disk for such a file. Since format 4.
+    /// A file that clients download to take a machine out of the pool, or a temporary copy of a disk for such a file.
     case export
 
     /// The path of a new volume within its repository.
@@ -98,8 +98,6 @@ package struct Volume: Hashable, Sendable {
     package var group: GroupID?
     /// Whether all accounts may use it. A manager approves ISO files and templates. Disks are never approved.
     package var isApproved: Bool
-    /// Whether it is an ISO file with the settings for the first boot of a machine. It is deleted with the disks of the machine.
-    package let isFirstBoot: Bool
     /// The space of the repository that its job may still take. No other job may use it.
     package var reserved: Mebibytes
     package var changedAt: LogIndex
@@ -134,7 +132,7 @@ package struct Volume: Hashable, Sendable {
     package init(
         id: VolumeID, name: VolumeName, kind: VolumeKind, repository: RepositoryID, file: String, size: Mebibytes, state: VolumeState,
         digest: SHA256Digest? = nil, contents: PackageContents? = nil, owner: AccountID? = nil, group: GroupID? = nil,
-        isApproved: Bool = false, isFirstBoot: Bool = false, reserved: Mebibytes = .zero, changedAt: LogIndex
+        isApproved: Bool = false, reserved: Mebibytes = .zero, changedAt: LogIndex
     ) {
         self.id = id
         self.name = name
@@ -148,7 +146,6 @@ package struct Volume: Hashable, Sendable {
         self.owner = owner
         self.group = group
         self.isApproved = isApproved
-        self.isFirstBoot = isFirstBoot
         self.reserved = reserved
         self.changedAt = changedAt
     }
@@ -204,8 +201,6 @@ package enum VolumeOrigin: Hashable, Sendable {
     case imported(from: VolumeReference, member: String)
     /// A file of an export. Only the job of an export has this origin, and no request.
     case exported(ExportRecipe)
-    /// An ISO file with the settings for the first boot.
-    case firstBoot(FirstBoot)
     /// A file that is in the repository already.
     case adopted(file: String)
     /// A disk or file of a backup.
@@ -224,8 +219,6 @@ package struct VolumeDefinition: Hashable, Sendable {
     package let group: GroupReference?
     /// Whether any data is accepted as the content of an upload or a download.
     package var isRaw = false
-    /// Whether an adopted file has the settings for the first boot of a machine.
-    package var isFirstBoot = false
     /// Whether the volume needs an approval, although a manager creates it.
     package var isPrivate = false
 

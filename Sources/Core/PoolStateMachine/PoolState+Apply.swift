@@ -81,7 +81,7 @@ extension PoolState {
         case .cancelTask(let task): try cancel(task)
         case .restore(let command): try RestoreCommands.carryOut(command, &self)
         case .observed(let machine, let server, let session, let epoch, let observation):
-            try machines.observe(machine, server, session, epoch, observation, serverTable, format: formatVersion, &context)
+            try machines.observe(machine, server, session, epoch, observation, serverTable, &context)
         case .migrationReported(let machine, let server, let session, let epoch, let word):
             try reportMigration(of: machine, server, session, epoch, word)
         case .leftoverGone(let machine, let server, let session, let epoch):
@@ -181,7 +181,7 @@ extension PoolState {
     // MARK: Storage
 
     var surroundings: StorageSurroundings {
-        StorageSurroundings(servers: serverTable, machines: machines, accounts: accountTable, format: formatVersion)
+        StorageSurroundings(servers: serverTable, machines: machines, accounts: accountTable)
     }
 
     private mutating func createVolume(_ definition: VolumeDefinition) throws(Refused) -> CommandResult {

@@ -46,7 +46,7 @@ extension PoolState {
         for server in left { serverTable.leaveOut(server.id) }
         for server in left { lose(server) }
         // The lost entries may have given out the next MAC addresses.
-        if formatVersion >= NetworkLimits.format { machines.lastAddress = (machines.lastAddress + 0x1_0000) & 0xFF_FFFF }
+        machines.lastAddress = (machines.lastAddress + 0x1_0000) & 0xFF_FFFF
         if !settings.voters.isEmpty { (settings.voters, settings.changedAt) = ([], appliedIndex) }
         return .none
     }

@@ -67,7 +67,7 @@ extension PoolState {
         others?.connections = facts.connections
         others?.devices = facts.devices
         // Networks have their own events.
-        if formatVersion >= NetworkLimits.format { others = others?.offering(facts.bridges, except: facts.networkFaults) }
+        others = others?.offering(facts.bridges, except: facts.networkFaults)
         if others != facts { noteFacts(of: server, facts, missing) }
         storage.assignWaitingJobs(surroundings, &context)
         return .none
@@ -205,10 +205,8 @@ extension PoolState {
         serverTable.remove(server, &context)
         // The removed server has the authority's key. It could issue certificates that browsers and joining servers accept.
         authority.wantedSince = appliedIndex
-        if formatVersion >= PoolLimits.securityFormat {
-            let digests = PoolSecrets(self).digests
-            alerts.exposedSecrets = digests
-        }
+        let digests = PoolSecrets(self).digests
+        alerts.exposedSecrets = digests
         ledger.forget(id)
         endChoice(ofVoter: id, isDead: false)
         storage.moveJobs(from: id, surroundings, &context)

@@ -99,10 +99,8 @@ enum ArgumentFormat: Sendable {
         ]),
         "origin": .vocabulary([
             "empty": "created empty", "upload": "created from an upload", "download": "created from a URL",
-            "first-boot": "used for first-boot settings", "copy": "created as a copy", "import": "imported",
+            "copy": "created as a copy", "import": "imported",
         ]),
-        "firstBoot": .vocabulary(["address": "The guest's address", "gateway": "The gateway", "name-server": "The address of a DNS server"]
-        ),
     ]
 
     private static let diskParameters = [

@@ -59,7 +59,7 @@ package struct DescribedObject: Sendable {
                 repository: .numbered(repository.id),
                 origin: .adopted(file: file.file),
                 group: ownGroup(description))
-            (volume.isPrivate, volume.isFirstBoot) = (description.values[.approved] != "true", description.values[.firstBoot] == "true")
+            volume.isPrivate = description.values[.approved] != "true"
             children[parent, default: []].append(volume)
         }
         var parents: [DescribedObject] = []
@@ -137,8 +137,6 @@ package struct DescribedObject: Sendable {
         do {
             let machine = try ReturningMachine(definition, spec, isCopy: false, owner: nil, by: root, state)
             notes = machine.notes
-            // A pool of an old data format has no restores.
-            if case .restore(.create(let creation, let details)) = machine.command, details.isEmpty { return creation }
             return machine.command
         } catch {
             return .createMachine(definition)

@@ -18,7 +18,6 @@ struct Description: Hashable, Sendable {
         case approved
         /// Of a machine or a template: the text of its `MachineSpec`.
         case spec
-        case firstBoot = "first-boot"
     }
 
     private static let mark = "# ovm "

@@ -55,7 +55,7 @@ struct DescriptionWriter {
         for volume in state.volumes where volume.wasReady && volume.kind != .export && texts[volume.repository] != nil {
             let values: [Description.Key: String?] = [
                 .name: volume.name.text, .file: volume.file, .kind: volume.kind.rawValue, .parent: parents[volume.id],
-                .approved: "\(volume.isApproved)", .firstBoot: "\(volume.isFirstBoot)", .size: "\(volume.size.count)",
+                .approved: "\(volume.isApproved)", .size: "\(volume.size.count)",
             ]
             add(Description.name(of: .volume, file: volume.file), values, volume.group, to: [volume.repository])
         }

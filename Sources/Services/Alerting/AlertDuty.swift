@@ -117,8 +117,7 @@ package actor AlertDuty: AlertPort {
             let losses: [String] = !isMaster && context.voters.contains(server) ? causes.subjectsOfLosses : []
             return (
                 losses: losses, findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
-                channels: state.alerts.settings.channels,
-                mayReport: state.refusal(ofFormat: PoolCommand.alerts(.report(present: [], gone: [])).minimumFormat) == nil
+                channels: state.alerts.settings.channels
             )
         }
         guard case .value(let seen, let context) = read, !context.isStopping else { return }
@@ -129,7 +128,7 @@ package actor AlertDuty: AlertPort {
         // The hold times outlast an election. After a longer time without a master, the causes may be gone.
         let foreseen = now.monotonic - losses.seen < Self.mostAge ? losses.subjects : []
         let report = watch.report(seen.findings, beside: seen.alerts, foreseen: foreseen, at: now.monotonic, time: now.wall)
-        guard hasMaster, seen.mayReport, let report, await propose(report), case .report(let present, _) = report else { return }
+        guard hasMaster, let report, await propose(report), case .report(let present, _) = report else { return }
         for cause in present
         where cause.severity != .advice && !seen.alerts.contains(where: { $0.isOpen && $0.cause.subject == cause.subject }) {
             log.warning("\(AlertLetter.line(cause.explained.words, bytes: 2_000))")

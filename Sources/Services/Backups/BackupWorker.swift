@@ -176,8 +176,8 @@ struct BackupWorker: Sendable {
             guard let place = operation.volumes.first(where: { $0.place.path == path })?.place else {
                 return (disk.virtualDevice, .path(path))
             }
-            // The backup of the pool has the ISO files, except those with the settings for a first boot.
-            return place.label.kind == .iso && state.volumes.at(path)?.isFirstBoot != true ? nil : (disk.virtualDevice, .volume(place))
+            // The backup of the pool has the ISO files.
+            return place.label.kind == .iso ? nil : (disk.virtualDevice, .volume(place))
         }
     }
 

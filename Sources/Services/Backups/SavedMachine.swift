@@ -15,7 +15,6 @@ package struct SavedMachine: Codable, Hashable, Sendable {
         package var volume: String
         package var repository: String?
         package var isISO: Bool
-        package var isFirstBoot: Bool
     }
 
     /// The vm.cfg, with the UUID and the MAC addresses.
@@ -38,7 +37,7 @@ package struct SavedMachine: Codable, Hashable, Sendable {
                 guard let volume = disk.hostPath.flatMap(state.volume(atPathOnServers:)) else { return nil }
                 return Disk(
                     device: disk.virtualDevice, volume: volume.name.text, repository: state.repository(volume.repository)?.name.text,
-                    isISO: volume.kind == .iso, isFirstBoot: volume.isFirstBoot)
+                    isISO: volume.kind == .iso)
             }
         } catch {
             // A later release may refuse a text that an earlier one has accepted. An operator can still read it.

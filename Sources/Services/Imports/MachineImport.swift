@@ -132,7 +132,7 @@ package struct MachineImport: Sendable {
         }
         var machine = offered.first ?? PackagedMachine(name: String(name.text.prefix { $0 != "." }))
         if contents.machines.isEmpty { machine.interfaces = [PackagedMachine.Interface(network: "")] }
-        // A single image has no machine. An earlier version has not listed the disks of a machine.
+        // A single image has no machine.
         if machine.disks.isEmpty, contents.machines.count <= 1 { machine.disks = contents.members.filter { !$0.isCD }.map(\.name) }
         return machine
     }

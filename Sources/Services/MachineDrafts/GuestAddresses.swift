@@ -7,11 +7,9 @@ package struct GuestAddresses: Sendable {
     package private(set) var advice: [(text: String, command: String)] = []
     /// One for each interface in a network with a range.
     package private(set) var notes: [String] = []
-    private let hasNetworks: Bool
 
     /// - Parameter networks: the network of each interface.
     package init(of machine: String, in networks: [String], _ state: PoolView) {
-        hasNetworks = state.formatVersion >= NetworkLimits.format
         for (index, network) in networks.enumerated() where state.network(network)?.ranges.isEmpty == false {
             let cause = "Network \(network) has an address range. If \(machine) uses an address of that range, its packets are dropped"
             let command = "ovm vm nic set \(machine) \(index) --ip ADDRESS"
@@ -23,7 +21,7 @@ package struct GuestAddresses: Sendable {
     /// Returns the requirements of a machine that gets no address from a range.
     package func kept(in requirements: MachineRequirements) -> MachineRequirements {
         var kept = requirements
-        for index in kept.interfaces.indices { kept.interfaces[index].settings.setsOwnAddress = hasNetworks }
+        for index in kept.interfaces.indices { kept.interfaces[index].settings.setsOwnAddress = true }
         return kept
     }
 }

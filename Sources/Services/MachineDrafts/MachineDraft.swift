@@ -82,11 +82,6 @@ package struct MachineDraft: Sendable {
         return volumes.filter(\.isImportedCD).map(\.name)
     }
 
-    /// Removes the seed images of earlier versions. They have the name and the address of the original.
-    package mutating func removeFirstBoot() {
-        settings.disks.removeAll { disk in disk.hostPath.flatMap { state.volume(atPathOnServers: $0) }?.isFirstBoot ?? false }
-    }
-
     /// Leaves out media and shared disks, which a template cannot have.
     package mutating func leaveOutMedia() throws(APIRefusal) {
         if let shared = settings.disks.first(where: { $0.access.isShared }) {

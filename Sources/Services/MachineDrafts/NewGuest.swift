@@ -41,7 +41,7 @@ package struct NewGuest: Sendable {
         try self.init(interfaces: isCopy ? nil : saved?.interfaces, firewall: saved?.firewall, cloudInit: saved?.cloudInit)
         if isCopy { copied = try (saved?.interfaces ?? []).map(NetworkValues.settings) }
         cloudInit = change.map(CloudInit(for: name).changed)
-        isRestored = !isCopy && state.formatVersion >= NetworkLimits.format
+        isRestored = !isCopy
         if saved?.lacksUserData == true { notes.append("The machine's user data is left out, because a repository keeps no secrets.") }
         if saved?.lacksNetworkConfig == true {
             notes.append("The machine's own network-config is left out, because a repository keeps no secrets.")
@@ -67,7 +67,7 @@ package struct NewGuest: Sendable {
     package mutating func choose(
         for name: VirtualMachineName, by caller: Caller, isLikely: Bool, copying original: VirtualMachine?, _ state: PoolView
     ) {
-        let isUsual = (isLikely || inherited != nil) && state.formatVersion >= NetworkLimits.format
+        let isUsual = isLikely || inherited != nil
         if !isWithoutCloudInit, change != nil || isUsual {
             var base = CloudInit(for: name).changed(by: inherited ?? CloudInitChange())
             if base.keys.isEmpty { base.keys = state.keys(of: caller) }
@@ -152,7 +152,7 @@ package struct NetworkChoice {
         offered = ofGroup.isEmpty ? admitting : ofGroup
     }
 
-    private var isUnrestricted: Bool { role == .administrator || state.formatVersion < NetworkLimits.format }
+    private var isUnrestricted: Bool { role == .administrator }
 
     /// The names of all networks that the machine could use.
     package var options: [String] {

@@ -34,7 +34,7 @@ package struct TemplateEdit: Sendable {
         settings.resize(memory: memory, virtualCPUs: wanted.virtualCPUs)
         if let networks = wanted.networks { try settings.move(to: networks, state) }
         // The pool reviews the networks of machines only. A user gets the same refusal for a hidden network as for a missing one.
-        for network in wanted.networks ?? [] where !state.isComplete && state.formatVersion >= NetworkLimits.format {
+        for network in wanted.networks ?? [] where !state.isComplete {
             if !former.settings.interfaces.contains(where: { $0.bridge == network }) { _ = try state.network(atPath: network) }
         }
         try hardware.apply(to: &settings)

@@ -80,9 +80,7 @@ package final class NetworkedHypervisor: HypervisorPort {
         /// The networks that each interface carries with a tag.
         var vlans: [UInt64: [Network]] = [:]
 
-        /// Nil in a pool that has no networks yet, because nobody could trust a router there.
-        init?(_ machine: VirtualMachine?, _ state: PoolState) {
-            guard state.formatVersion >= NetworkLimits.format else { return nil }
+        init(_ machine: VirtualMachine?, _ state: PoolState) {
             guard let machine else { return }
             var plan = GuestPlan(state)
             for interface in machine.reserved.interfaces {
@@ -93,7 +91,7 @@ package final class NetworkedHypervisor: HypervisorPort {
         }
     }
 
-    private func guest(_ find: @escaping @Sendable (PoolState) -> VirtualMachineID?) async throws(NetworkError) -> Guest? {
+    private func guest(_ find: @escaping @Sendable (PoolState) -> VirtualMachineID?) async throws(NetworkError) -> Guest {
         let read = await pool.withLock { $0 }?.read(.stale) { state, _ in Guest(find(state).flatMap { state.machines[$0] }, state) }
         guard case .value(let guest, _)? = read else { throw Self.unknown }
         return guest
@@ -102,8 +100,8 @@ package final class NetworkedHypervisor: HypervisorPort {
     private static let unknown = NetworkError("The server does not know the network settings of the machine. Try again.")
 
     private func prepared(_ given: DomainSpecification, hasMemory: Bool) async throws(NetworkError) -> DomainSpecification {
-        guard let guest = try await guest({ _ in given.ownership.machine }), !given.requirements.interfaces.isEmpty || guest.seed != nil
-        else { return given }
+        let guest = try await self.guest { _ in given.ownership.machine }
+        guard !given.requirements.interfaces.isEmpty || guest.seed != nil else { return given }
         let configuration = try reading { () throws(DomainConfigurationError) in
             try DomainConfigurationText.parse(given.configuration, file: "vm.cfg")
         }
@@ -137,7 +135,7 @@ package final class NetworkedHypervisor: HypervisorPort {
 
     private func prepared(_ given: DeviceOperation) async throws(NetworkError) -> DeviceOperation {
         let address = MACAddress(given.device)?.value ?? 0
-        guard let guest = try await guest({ $0.machines.withAddress(address).first }) else { return given }
+        let guest = try await self.guest { $0.machines.withAddress(address).first }
         var interfaces = [try reading { () throws(DomainConfigurationError) in try DeviceElement.interface(given.element) }]
         _ = try await connect(&interfaces, of: guest)
         var operation = given

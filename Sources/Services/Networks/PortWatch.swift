@@ -20,9 +20,7 @@ package actor PortWatch {
         /// Which interfaces of a vm.cfg have a script of their own. Reading all texts after each change would take too long.
         var custom: [VirtualMachineID: (text: String, interfaces: [Bool])] = [:]
 
-        /// Nil in a pool that has no networks yet.
-        init?(on server: ServerID, _ state: PoolState, after former: Guests?) {
-            guard state.formatVersion >= NetworkLimits.format else { return nil }
+        init(on server: ServerID, _ state: PoolState, after former: Guests?) {
             index = state.appliedIndex
             var plan = GuestPlan(state)
             let leaving = state.machines(leavingLeftoversOn: server)
@@ -52,7 +50,7 @@ package actor PortWatch {
     private let host: any NetworkPort
     private let seeds: (any SeedPort)?
     private let log: Logger
-    private var guests: Guests?
+    private var guests: Guests
     private var reports = ReportPace()
     private var failure: NetworkError?
 
@@ -86,12 +84,11 @@ package actor PortWatch {
             let isNewer = isCurrent
             let read = await pool.read(.stale) { state, _ -> Guests? in
                 // The last entries of the stored log may never be committed, but others take their places.
-                guard let former else { return Guests(on: server, state, after: nil) }
-                return state.appliedIndex > former.index || state.appliedIndex == former.index && !isNewer
+                state.appliedIndex > former.index || state.appliedIndex == former.index && !isNewer
                     ? Guests(on: server, state, after: former) : nil
             }
             if case .value(let present?, _) = read { (guests, isCurrent) = (present, true) }
-            guard let guests, isDue || guests.filters != former?.filters else {
+            guard isDue || guests.filters != former.filters else {
                 isDue = true
                 continue
             }

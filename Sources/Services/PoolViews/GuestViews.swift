@@ -27,7 +27,7 @@ extension MachineDocument {
                         text:
                             "Interface \(position) has no filter and no firewall, because its `script`, `vifname` or `backend` is its own.")
                 )
-            } else if document.filter == "unprotected", state.formatVersion >= NetworkLimits.format {
+            } else if document.filter == "unprotected" {
                 found.append(
                     RemedyDocument(
                         text: "Interface \(position) has no filter and no firewall now. It gets them at the next start or migration."))
@@ -115,7 +115,7 @@ extension MachineInterfaceDocument {
         if interface.settings.setsOwnAddress { ownAddress = true }
         if interface.settings.isUnplugged, !isCustom { unplugged = true }
         if !interface.settings.vlans.isEmpty, !isCustom { vlans = interface.settings.vlans }
-        let isOpen = isCustom || isRunning && !port.isFiltered || state.formatVersion < NetworkLimits.format
+        let isOpen = isCustom || isRunning && !port.isFiltered
         filter = isOpen ? "unprotected" : interface.settings.isTrusted ? "trusted" : "protected"
     }
 }

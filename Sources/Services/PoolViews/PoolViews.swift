@@ -33,7 +33,7 @@ extension PoolDocument {
         machines.waitingForDisks = waiting == 0 ? nil : waiting
         openAlerts = state.troubleCount
         alertsChangedAt = state.alertsChangedAt.number
-        if state.formatVersion >= BackupLimits.format { machinesWithoutBackupPlan = state.machinesWithoutBackupPlan }
+        machinesWithoutBackupPlan = state.machinesWithoutBackupPlan
     }
 
     package init(_ state: PoolView, _ pool: PoolSummary) {
@@ -69,7 +69,7 @@ extension PoolSettingsDocument {
         requireSecondFactor = settings.requiresSecondFactor
         address = settings.address?.description
         addressName = settings.addressName
-        if state.formatVersion >= 3 { capacity = CapacitySettingsDocument(settings.capacity) }
+        capacity = CapacitySettingsDocument(settings.capacity)
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }
 }

@@ -130,7 +130,7 @@ package struct MachineRestore {
                 disk.script = nil
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
-                    formerRepository: known?.repository, group: group, isFirstBoot: known?.isFirstBoot == true)
+                    formerRepository: known?.repository, group: group)
             } else if let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }), !disk.isCDROM || !kept.isCDROM {
                 // The disk may have moved since the backup has left it out, or may have taken the place of a CD drive.
                 disk = kept
@@ -316,7 +316,7 @@ package struct MachineRestore {
         notes.append("\(lost) That disk comes from the backup, so it is older than the machine's other disks.")
         return try volumes.add(
             disk.virtualDevice, known.isISO ? .iso : .disk, named: known.volume, after: machine.name.text,
-            formerRepository: known.repository, group: nil, isFirstBoot: known.isFirstBoot)
+            formerRepository: known.repository, group: nil)
     }
 
     package mutating func attach(_ device: String?, to machine: VirtualMachine) throws(APIRefusal) -> PoolCommand {
@@ -413,7 +413,7 @@ struct RestoredVolumes {
     ///   - name: the name of the volume, if it is free. Otherwise the volume is named after `owner`.
     mutating func add(
         _ image: String, _ kind: VolumeKind, named name: String?, after owner: String, formerRepository: String?, group: GroupReference?,
-        isFirstBoot: Bool = false, isApproved: Bool = false
+        isApproved: Bool = false
     ) throws(APIRefusal) -> String {
         guard let disk = source.backup.disks.first(where: { $0.name == image }) else {
             throw source.damaged("It does not have the file \(APIRefusal.shown(image)).")
@@ -441,7 +441,7 @@ struct RestoredVolumes {
         }
         var definition = VolumeDefinition(
             name: name, kind: kind, repository: .numbered(repository.id), origin: .backup(content), group: group)
-        (definition.isPrivate, definition.isFirstBoot) = (!isApproved, isFirstBoot && kind == .iso)
+        definition.isPrivate = !isApproved
         definitions.append(definition)
         if let survivor { renamed.append((name, survivor)) }
         home = home ?? repository

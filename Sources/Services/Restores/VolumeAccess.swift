@@ -11,7 +11,7 @@ struct VolumeAccess {
 
     func mayInsert(_ iso: Volume) -> Bool {
         if case .failed = iso.state { return false }
-        return iso.kind == .iso && !iso.isFirstBoot && (iso.isApproved || isOwn(iso.group, iso.owner))
+        return iso.kind == .iso && (iso.isApproved || isOwn(iso.group, iso.owner))
     }
 
     /// An adopted disk may have no former owner. It is enough that another machine of the same people has such access to it.

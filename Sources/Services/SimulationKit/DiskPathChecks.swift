@@ -11,7 +11,7 @@ struct DiskPathChecks {
 
     /// - Returns: a sentence if a machine has kept the path of a volume that is gone.
     mutating func follow(_ command: PoolCommand, _ state: PoolState) -> String? {
-        guard state.formatVersion >= PoolLimits.securityFormat, !command.isAboutTag else { return nil }
+        guard !command.isAboutTag else { return nil }
         func isUsed(_ path: String) -> Bool { !state.machines.conflicting(with: MachineDisk(path, .write)).isEmpty }
         let lost = usedVolumes.first { state.volumes.at($0) == nil && isUsed($0) }
         usedVolumes = state.volumes.values.map(state.path(of:)).filter(isUsed).sorted()

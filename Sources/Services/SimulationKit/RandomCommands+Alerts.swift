@@ -6,7 +6,7 @@ extension RandomCommands {
     ///
     /// The reports have the true causes of the simulated pool, without hold times. Any server may send them, as a former master would.
     mutating func aboutAlerts() -> PoolCommand? {
-        guard numbers.value % 12 == 0, state.formatVersion >= 3 else { return nil }
+        guard numbers.value % 12 == 0 else { return nil }
         let turn = numbers.value / 12
         numbers.value += 1
         switch turn % 5 {

@@ -82,7 +82,7 @@ struct RandomCommands {
 
     /// Saves a disk that other machines write, for some running machines without disks. It takes no random number.
     private func savedDisk(of id: VirtualMachineID) -> PoolCommand? {
-        guard state.formatVersion >= NextStart.format, let machine = state.machines[id], machine.status == .running,
+        guard let machine = state.machines[id], machine.status == .running,
             machine.uuid.low & 7 == 7, machine.requirements.disks.isEmpty
         else { return nil }
         var needs = machine.requirements
@@ -146,7 +146,7 @@ struct RandomCommands {
             let number = random.below(9)
             let isSet = random.happens(700_000)
             let name = "pool\(number).example"
-            if number < 3, state.formatVersion >= PoolAddress.format {
+            if number < 3 {
                 var change = PoolSettingsChange()
                 change.address = isSet ? "192.0.2.\(number + 1)/24" : ""
                 change.addressName = isSet ? name : nil
@@ -184,7 +184,7 @@ struct RandomCommands {
         case 2:
             if let job = state.maintenanceJobs.first { return .cancelTask(job.task) }
             return .maintain(.rebootPool(PoolReboot(servers: isOn ? [] : [.numbered(server)], mayShutDown: true, timeoutSeconds: 10)))
-        case 3 where state.formatVersion >= 3: return balance()
+        case 3: return balance()
         default: return .maintenance(server: server, isOn: isOn)
         }
     }

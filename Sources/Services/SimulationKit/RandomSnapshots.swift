@@ -9,7 +9,7 @@ struct RandomSnapshots {
 
     /// Nil if the next request is about something else.
     mutating func next(in state: PoolState, _ workload: SimulationWorkload) -> PoolCommand? {
-        guard workload.snapshotMillionths > 0, random.happens(workload.snapshotMillionths), state.formatVersion >= 4 else { return nil }
+        guard workload.snapshotMillionths > 0, random.happens(workload.snapshotMillionths) else { return nil }
         guard let repository = RandomCommands.repository(in: state) else { return nil }
         let able = state.machinesInOrder.filter { machine in
             !machine.requirements.disks.isEmpty && machine.requirements.diskPaths.allSatisfy { state.volumes.at($0)?.state == .ready }

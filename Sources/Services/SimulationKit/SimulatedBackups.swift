@@ -34,9 +34,7 @@ final class SimulatedBackups {
 
     /// Sometimes sends a command about backups along with a client's request.
     func request(at server: SimulatedServer) {
-        guard pool.settings.workload.backupMillionths > 0, random.happens(pool.settings.workload.backupMillionths),
-            pool.checks.reference.formatVersion >= BackupLimits.format
-        else { return }
+        guard pool.settings.workload.backupMillionths > 0, random.happens(pool.settings.workload.backupMillionths) else { return }
         if random.happens(500_000) { return proposeDue(minutesLater: random.happens(150_000) ? 300 * random.below(12) : 0) }
         if let command = command(in: pool.checks.reference) { pool.submit(command, to: server) }
     }

@@ -10,9 +10,7 @@ struct RandomRestores {
 
     /// A command for the given share of all calls, with the server that must report it. That is nil for a command of an operator.
     mutating func next(_ millionths: Int, in state: PoolState) -> (command: PoolCommand, reporter: ServerID?)? {
-        guard millionths > 0, random.happens(millionths), state.formatVersion >= BackupLimits.format,
-            let repository = RandomCommands.repository(in: state)
-        else { return nil }
+        guard millionths > 0, random.happens(millionths), let repository = RandomCommands.repository(in: state) else { return nil }
         guard let target = state.backups.targets.keys.min() else {
             let (access, identity) = (BackupAccess(address: "/backups", key: "simulated"), String(repeating: "e", count: 64))
             return BackupName("vault").map { (.backup(.putTarget(.init(name: $0, access: access, identity: identity), isNew: true)), nil) }

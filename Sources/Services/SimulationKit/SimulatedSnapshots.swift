@@ -130,7 +130,7 @@ final class SimulatedSnapshots {
     }
 
     private func noteCopies(_ volumes: [VolumeID]) {
-        if state.formatVersion >= PoolLimits.generationIDFormat { pool.generations.noteCopies(volumes, state) }
+        pool.generations.noteCopies(volumes, state)
     }
 
     private var inconsistency: String? {

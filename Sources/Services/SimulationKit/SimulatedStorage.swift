@@ -143,7 +143,7 @@ extension StorageOperation {
         case .create(let place, let size), .copy(let place, _, let size): (place, size)
         case .snapshot(let clones, _): clones.first.map { ($0.place, $0.size) }
         case .receive(let place, _, let bytes, _, _): (place, Mebibytes(Int(bytes >> 20)))
-        case .download(let place, _, _, _), .writeFirstBoot(let place, _), .restore(let place, _): (place, Mebibytes(1))
+        case .download(let place, _, _, _), .restore(let place, _): (place, Mebibytes(1))
         case .backup: nil
         case .fetch(let place, let source, _): (place, source.size)
         case .keepMemory(let place, _): (place, Mebibytes(1))

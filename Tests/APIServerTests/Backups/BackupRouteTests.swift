@@ -38,14 +38,6 @@ struct BackupRouteTests {
             await scene.gateway.apply(.join(JoinRequest(token: token, secret: secret, server: witness)), .joiner(token))
             await scene.gateway.apply(.hello(Scene.hello(3)), .server(ServerID(3)))
         }
-        for number in (hasWitness ? [1, 2, 3] : [1, 2]) as [UInt64] {
-            let former = Scene.hello(number)
-            let hello = ServerHello(
-                server: former.server, session: SessionNumber(2), boot: former.boot, run: UniqueIdentifier(high: 7, low: number),
-                storage: former.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: former.facts)
-            await scene.gateway.apply(.hello(hello), .server(former.server))
-        }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         let target = BackupTargetDefinition(
             name: try #require(BackupName("nas")), access: BackupAccess(address: "/mnt/hidden", key: "very-secret"), identity: "a")
         await scene.gateway.apply(.backup(.putTarget(target, isNew: true)), Scene.admin)

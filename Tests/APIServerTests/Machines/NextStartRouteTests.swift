@@ -13,21 +13,10 @@ struct NextStartRouteTests {
     /// web01 of ulla's group runs on alpha, which has 4 GiB for machines.
     init() async throws {
         scene = try await Scene()
-        try await Self.raiseFormat(of: scene)
         try await scene.shareMachines()
         _ = try await scene.createMachine(preferred: ["alpha"])
         _ = try await scene.send("POST", "/v1/vms/web01/start")
         try await observe(.running)
-    }
-
-    static func raiseFormat(of scene: Scene) async throws {
-        for server in await scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
     }
 
     private func observe(_ observation: MachineObservation) async throws {
@@ -111,7 +100,6 @@ struct NextStartRouteTests {
         let scene = storage.scene
         let volume = try await storage.make(#"{"name": "records", "sizeMiB": 9, "repository": "main"}"#)
         let disk = #"{"disk": "\#(volume.path),raw,xvdb,w"}"#
-        try await Self.raiseFormat(of: scene)
         for name in ["shop", "ward"] { _ = try await scene.createMachine(name) }
         _ = try await scene.send("POST", "/v1/vms/ward/disks", disk)
         _ = try await scene.send("DELETE", "/v1/vms/ward/disks/xvdb")

@@ -15,14 +15,6 @@ import Testing
     init() async throws {
         storage = try await StorageScene()
         try await scene.shareMachines()
-        for server in await scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage,
-                formatVersion: NetworkLimits.format, agentVersion: "1.0", facts: try #require(server.facts))
-            await scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await scene.gateway.apply(.raiseFormat(version: NetworkLimits.format), .master(ServerID(1)))
         let settings = #"{"ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "addGroups": ["staff"]}"#
         let made = try await scene.send("POST", "/v1/networks", #"{"name": "shop", "kind": "vlan", "vlan": 20, "settings": \#(settings)}"#)
         try #require(made.status == 201, "\(made.text)")

@@ -22,10 +22,9 @@ struct CapacityRouteTests {
             let former = Scene.hello(server.id.number)
             let hello = ServerHello(
                 server: server.id, session: server.session.next, boot: former.boot, run: UniqueIdentifier(high: 7, low: 7),
-                storage: former.storage, formatVersion: 3, agentVersion: "1.0", facts: former.facts)
+                storage: former.storage, formatVersion: 1, agentVersion: "1.0", facts: former.facts)
             await scene.gateway.apply(.hello(hello), .server(server.id))
         }
-        await scene.gateway.apply(.raiseFormat(version: 3), .master(ServerID(1)))
         await scene.gateway.apply(.changeSettings(PoolSettingsChange(availability: AvailabilityChange(slots: .withoutSlots))), Scene.admin)
         for server in await scene.gateway.state.activeServers {
             let report = HolderReport(state: .ready, asOf: await scene.gateway.state.appliedIndex)

@@ -24,7 +24,6 @@ struct ProtectionRouteTests {
                 formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: first.facts)
             await scene.gateway.apply(.hello(hello), .server(first.server))
         }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         try #require(try await scene.send("PATCH", "/v1/pool/settings", #"{"highAvailability": {"slots": "none"}}"#).status == 200)
         let report = HolderReport(state: .ready, asOf: await scene.gateway.state.appliedIndex)
         await scene.gateway.apply(.lease(server: beta, session: session, .holder(report)), .server(beta))

@@ -62,13 +62,6 @@ struct SpecTests {
 
     private static func pool() async throws -> StorageScene {
         let pool = try await StorageScene()
-        for server in await pool.scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await pool.scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await pool.scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         await pool.scene.gateway.apply(.backup(.putTarget(try vault(), isNew: true)), Scene.admin)
         return pool
     }

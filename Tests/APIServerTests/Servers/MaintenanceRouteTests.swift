@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Requests for evacuations and rolling reboots")
 struct MaintenanceRouteTests {
-    /// A pool of two servers with the newest format. `web01` may run on both, and `db01` only on alpha.
+    /// A pool of two servers. `web01` may run on both, and `db01` only on alpha.
     private static func running() async throws -> Scene {
         let scene = try await Scene()
         for number in [1, 2] as [UInt64] {
@@ -17,7 +17,6 @@ struct MaintenanceRouteTests {
                 formatVersion: PoolCommand.newestFormat, agentVersion: "2.0", facts: first.facts)
             await scene.gateway.apply(.hello(hello), .server(first.server))
         }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         for name in ["web01", "db01"] {
             _ = try await scene.createMachine(name, preferred: ["alpha"])
             let id = VirtualMachineID(try await scene.send("GET", "/v1/vms/\(name)").document(MachineDocument.self).id)

@@ -82,13 +82,6 @@ struct HardwareRouteTests {
     @Test("a Windows machine from a template gets cloud-init settings only on request")
     func cloudInit() async throws {
         try await makeTemplate()
-        for server in await scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
 
         let linux = try await storage.createMachine(#"{"name": "a", "template": "base"}"#)
         let windows = try await storage.createMachine(#"{"name": "b", "template": "base", "os": "windows"}"#)

@@ -18,13 +18,6 @@ struct ImportRouteTests {
     init() async throws {
         storage = try await StorageScene()
         try await scene.shareMachines()
-        for server in await scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         _ = try await scene.send(
             "POST", "/v1/networks", #"{"name": "shop", "kind": "vlan", "vlan": 20, "settings": {"addGroups": ["staff"]}}"#)
         var members = ["boot.vmdk", "data.vmdk", "setup.iso"].map { PackageMember(name: $0, format: .raw, length: 10, size: Mebibytes(40)) }

@@ -66,13 +66,6 @@ struct OracleVM3RouteTests {
     @Test("a guest has its address already, so it gets none from the range of its new network")
     func keepsAddress() async throws {
         let storage = try await Self.scene()
-        for server in await storage.scene.gateway.state.activeServers {
-            let hello = ServerHello(
-                server: server.id, session: server.session.next, boot: try #require(server.boot), run: server.storage,
-                storage: server.storage, formatVersion: PoolCommand.newestFormat, agentVersion: "1.0", facts: try #require(server.facts))
-            await storage.scene.gateway.apply(.hello(hello), .server(server.id))
-        }
-        await storage.scene.gateway.apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
         let body = #"{"name": "shop", "kind": "vlan", "vlan": 20, "settings": {"ranges": ["10.0.20.50-250/24"]}}"#
         let made = try await storage.scene.send("POST", "/v1/networks", body)
         try #require(made.status == 201, "\(made.text)")

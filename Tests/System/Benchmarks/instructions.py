@@ -65,7 +65,7 @@ class Agent:
         if self.process.poll() is not None:
             sys.exit(f"The agent has ended.\n{self.log.read_text()}")
         self.connection.close()
-        return json.loads(self.send("GET", "/v1/pool"))["formatVersion"] > 1
+        return json.loads(self.send("GET", "/v1/pool"))["capacity"]["memoryMiB"] > 0
 
     def finish(self, path, document=None):
         """Begins a task, and waits for its end."""

@@ -23,7 +23,6 @@ extension Message {
     package static let ipAddressReserved = Message(code: "ip-address-reserved")
     package static let ipAddressSeen = Message(code: "ip-address-seen")
     package static let ipAddressTaken = Message(code: "ip-address-taken")
-    package static let machineHasOldSeed = Message(code: "machine-has-old-seed")
     package static let mtuOfBridge = Message(code: "mtu-of-bridge")
     package static let mtuOfBusyNetwork = Message(code: "mtu-of-busy-network")
     package static let mtuOutOfRange = Message(code: "mtu-out-of-range")

@@ -28,8 +28,6 @@ extension Message {
     package static let earlierStepFailed = Message(code: "earlier-step-failed")
     package static let ejectMediumFirst = Message(code: "eject-medium-first")
     package static let fileKept = Message(code: "file-kept")
-    package static let firstBootAddressInvalid = Message(code: "first-boot-address-invalid")
-    package static let firstBootKeysInvalid = Message(code: "first-boot-keys-invalid")
     package static let hostNameInvalid = Message(code: "host-name-invalid")
     package static let imageTooLarge = Message(code: "image-too-large")
     package static let kindDoesNotFitOrigin = Message(code: "kind-does-not-fit-origin")

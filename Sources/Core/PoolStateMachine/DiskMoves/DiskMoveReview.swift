@@ -21,9 +21,6 @@ package enum DiskCarriage: Hashable, Sendable {
 ///
 /// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
 struct DiskMoveReview {
-    /// The first data format with moves.
-    static let format = 4
-
     private let state: PoolState
 
     init(_ state: PoolState) { self.state = state }
@@ -72,7 +69,7 @@ struct DiskMoveReview {
 
     /// The disks that a placed machine would take along to each server. Servers are left out if they need none, or cannot take them.
     func plans(for machine: VirtualMachine, _ carriage: DiskCarriage) -> [ServerID: CarriedDisks] {
-        guard carriage != .none, state.formatVersion >= Self.format, !state.volumes(of: machine).isEmpty else { return [:] }
+        guard carriage != .none, !state.volumes(of: machine).isEmpty else { return [:] }
         var plans: [ServerID: CarriedDisks] = [:]
         for server in state.activeServers where server.id != machine.placement?.server {
             do throws(Refused) { plans[server.id] = try plan(for: machine, on: server, carriage) } catch { continue }
@@ -94,7 +91,7 @@ struct DiskMoveReview {
             }
         } else {
             // A disk stays on shared storage, which the target may only have failed to mount.
-            guard carriage != .none, state.formatVersion >= Self.format, !volumes.isEmpty,
+            guard carriage != .none, !volumes.isEmpty,
                 volumes.allSatisfy({ state.repositories[$0.repository].map(isLocal) == true }), let own = roomiest(on: server)
             else { return nil }
             repository = own
@@ -153,7 +150,7 @@ struct DiskMoveReview {
     }
 
     private func requireMovable(_ volume: Volume, orISO: Bool = false) throws(Refused) {
-        guard volume.kind == .disk || volume.isFirstBoot || orISO && volume.kind == .iso else {
+        guard volume.kind == .disk || orISO && volume.kind == .iso else {
             throw Refused(.volumeStateForbids, .onlyDisksMove(volume: volume.name))
         }
         try state.storage.requireReady(volume)
@@ -218,7 +215,7 @@ struct DiskMoveReview {
             var copy = Volume(
                 id: id, name: first("move-") { name in state.volumes.named(name) == nil && !copies.contains { $0.name == name } },
                 kind: old.kind, repository: carried.repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,
-                state: .making(task), owner: old.owner, group: old.group, isFirstBoot: old.isFirstBoot, reserved: Mebibytes(1),
+                state: .making(task), owner: old.owner, group: old.group, reserved: Mebibytes(1),
                 changedAt: state.appliedIndex)
             (copy.createdAt, copy.isRaw) = (time, old.isRaw)
             copies.append(copy)

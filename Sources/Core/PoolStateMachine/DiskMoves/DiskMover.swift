@@ -141,7 +141,7 @@ private struct DiskSwitch {
             new.madeWith = old.madeWith
             new.formerUse = old.formerUse
             new.digest = old.digest
-            if old.kind == .iso, !old.isFirstBoot { new.isApproved = old.isApproved }
+            if old.kind == .iso { new.isApproved = old.isApproved }
             new.state = newState
             new.wasReady = true
             new.reserved = .zero

@@ -59,9 +59,6 @@ struct DeviceReview {
     func checkNewNetworks(of id: VirtualMachineID, needing needs: MachineRequirements) throws(Refused) {
         let machine = try OperationReview(state).machine(id, for: .changeDevices)
         guard machine.nextStart?.devices == nil else { throw Refused(.machineStateForbids, .savedDevicesExist(vm: machine.name)) }
-        guard state.formatVersion >= NetworkLimits.format else {
-            throw Refused(.machineStateForbids, .changeNeedsPowerOff(vm: machine.name, status: machine.status))
-        }
         let changed = needs.interfaces.filter { !machine.requirements.interfaces.contains($0) }
         try checkRoom(.attachInterface, for: needs, newInterfaces: changed, machine, seenBy: state.visibility(of: principal))
     }

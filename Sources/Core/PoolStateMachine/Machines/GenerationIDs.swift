@@ -67,7 +67,7 @@ struct GenerationIDs: Sendable {
 
     /// A restored pool has the same UUIDs, and a recovered pool uses indexes again. So the pool and the time count too.
     static func renew(_ id: VirtualMachineID, _ state: inout PoolState) {
-        guard state.formatVersion >= PoolLimits.generationIDFormat, let uuid = state.machines.stored(id)?.machine.uuid else { return }
+        guard let uuid = state.machines.stored(id)?.machine.uuid else { return }
         let index = state.appliedIndex
         var digest = StateDigest()
         if let pool = state.pool { digest.add(pool.pool) }

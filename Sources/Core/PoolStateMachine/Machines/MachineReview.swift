@@ -42,7 +42,6 @@ struct MachineReview {
         // The pool starts such a machine by itself, and then asks for no quota.
         if machine.waitsForStart { try state.checkQuota(of: machine, needing: machine.requirements, insteadOf: former?.requirements) }
         var approval = addingAddresses(to: machine.requirements, keeping: known)
-        guard state.formatVersion >= NetworkLimits.format else { return approval }
         approval.requirements.interfaces = try InterfaceReview(of: machine, state).complete(approval.requirements.interfaces)
         return approval
     }
@@ -67,12 +66,8 @@ struct MachineReview {
 
     /// Checks the vm.cfg and the cloud-init settings.
     func checkText(of machine: VirtualMachine, replacing former: VirtualMachine?) throws(Refused) {
-        if let settings = machine.cloudInit {
-            if settings != former?.cloudInit, let fault = settings.fault { throw Refused(.invalidValue, fault) }
-            // The guest would find two seed images, and take either one.
-            if let old = machine.requirements.diskPaths.compactMap(state.volumes.at).first(where: \.isFirstBoot) {
-                throw Refused(.invalidValue, .machineHasOldSeed(vm: machine.name, volume: old.name))
-            }
+        if let settings = machine.cloudInit, settings != former?.cloudInit, let fault = settings.fault {
+            throw Refused(.invalidValue, fault)
         }
         guard machine.configuration.utf8.count <= PoolLimits.configurationBytes else {
             throw Refused(.invalidValue, .configurationTooLong(limit: PoolLimits.configurationBytes))

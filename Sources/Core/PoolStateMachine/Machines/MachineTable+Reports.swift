@@ -6,14 +6,14 @@ import PoolModel
 extension MachineTable {
     mutating func observe(
         _ id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch,
-        _ observation: MachineObservation, _ servers: ServerTable, format: Int, _ context: inout ApplyContext
+        _ observation: MachineObservation, _ servers: ServerTable, _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         let server = try servers.server(serverID, in: session)
         var machine = try existing(id)
         guard let placement = machine.placement, placement.server == serverID, placement.epoch == epoch else {
             throw Refused(.staleObservation, .outdatedMachineReport(server: server.name, vm: machine.name))
         }
-        if placement.isBooting, observation == .running || observation == .paused, format >= NextStart.format {
+        if placement.isBooting, observation == .running || observation == .paused {
             machine.bootedAt = context.time
         }
         machine.noteCrash(in: observation, at: context.time)

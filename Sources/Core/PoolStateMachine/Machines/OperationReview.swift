@@ -91,7 +91,7 @@ struct OperationReview {
         let target = try state.placer.chosen(
             for: machine, state.placer.shown(outlook.decision, to: state.visibility(of: principal)), wanted)
         var moved = machine
-        if state.formatVersion >= 3 { moved.migratedAt = state.poolTime }
+        moved.migratedAt = state.poolTime
         let step = moved.migrate(
             to: target.id, isLive: outlook.isLive, bandwidth: wish.bandwidth, task: state.context.newTask, state.directory)
         return (step, outlook.disks)

@@ -48,7 +48,7 @@ enum GuestCommands {
 
     /// Refuses to give a machine to a group that may not use its networks. A manager may do that.
     static func requireNetworks(of machine: VirtualMachine, _ state: PoolState) throws(Refused) {
-        guard state.formatVersion >= NetworkLimits.format, state.role(of: state.context.principal) == .user else { return }
+        guard state.role(of: state.context.principal) == .user else { return }
         for name in machine.reserved.interfaces.flatMap(\.networks) { try InterfaceReview(of: machine, state).requireAccess(to: name) }
         try InterfaceReview(of: machine, state).requireShares()
     }

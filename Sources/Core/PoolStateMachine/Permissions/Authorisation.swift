@@ -24,7 +24,7 @@ private enum Right {
 
 /// The table of permissions. It is checked when a command is applied.
 enum Authorisation {
-    /// Checks that the principal may give this command. One table lists all permissions; everything else is denied (format version 1).
+    /// Checks that the principal may give this command. One table lists all permissions; everything else is denied.
     static func check(_ entry: PoolEntry, in state: PoolState) throws(Refused) {
         if state.pool == nil {
             if case .createPool = entry.command { return }

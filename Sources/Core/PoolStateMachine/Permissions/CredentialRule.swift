@@ -7,7 +7,6 @@ enum CredentialRule {
     /// - Parameter token: the token that the caller has shown. Nil for a certificate, and at a login.
     static func check(_ command: PoolCommand, by account: Account, showing token: AccountToken?, in state: PoolState) throws(Refused) {
         let now = state.poolTime
-        let isStrict = state.formatVersion >= PoolLimits.securityFormat
         // The lifetime of the new credential in milliseconds, or nil if it has no end.
         let lifetime: Int64?
         switch command {
@@ -28,14 +27,14 @@ enum CredentialRule {
         case .account(_, .replaceToken), .account(_, .setPassword(.some)), .account(_, .setExternalIdentity(.some)), .createToken:
             lifetime = nil
         // The credentials that the other account has already get stronger, or work again.
-        case .account(let target, .setRole(let role, _)) where isStrict:
+        case .account(let target, .setRole(let role, _)):
             guard role > (try state.accountTable.existing(target)).role else { return }
             lifetime = nil
-        case .account(_, .setLocked(false)) where isStrict: lifetime = nil
+        case .account(_, .setLocked(false)): lifetime = nil
         default: return
         }
         try checkScope(of: command, showing: token)
-        if isStrict { try checkEnd(of: account, for: command, lasting: lifetime, in: state) }
+        try checkEnd(of: account, for: command, lasting: lifetime, in: state)
         guard let token, let end = token.expiry else { return }
         let rest = end.time.milliseconds - now.milliseconds
         if let lifetime, lifetime <= rest { return }

@@ -89,7 +89,7 @@ struct HostAccessReview {
             }
             switch volume.state {
             case .ready, .resizing: break
-            case .making(let job) where state.formatVersion < PoolLimits.securityFormat || isMaking(volume, job): break
+            case .making(let job) where isMaking(volume, job): break
             case .making, .moving, .deleting, .failed: try state.storage.requireReady(volume)
             }
         }
@@ -117,7 +117,7 @@ struct HostAccessReview {
 
     /// The volumes that a user may open only as a member of their group. Empty for all other roles.
     private func volumes(at disks: [MachineDisk]) -> [Volume] {
-        guard state.formatVersion >= PoolLimits.securityFormat, state.role(of: principal) == .user else { return [] }
+        guard state.role(of: principal) == .user else { return [] }
         return disks.compactMap { state.volumes.at($0.path) }.filter { !$0.isApproved && $0.group != nil }
     }
 

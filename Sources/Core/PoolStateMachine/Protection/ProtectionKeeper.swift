@@ -42,7 +42,7 @@ struct ProtectionKeeper {
 
     /// Nil if the command cannot change any protection.
     init?(before command: PoolCommand, _ state: PoolState) {
-        guard state.formatVersion >= ProtectionReview.format, let subject = Self.subject(of: command, state) else { return nil }
+        guard let subject = Self.subject(of: command, state) else { return nil }
         self.subject = subject
         terms = state.leaseTerms
         wasAvailable = state.protection.isAvailable

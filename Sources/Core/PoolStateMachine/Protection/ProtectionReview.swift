@@ -8,8 +8,6 @@ package import PoolModel
 package struct ProtectionReview {
     private let state: PoolState
 
-    /// The first data format with leases.
-    static let format = 3
     private static let leastVoters = 3
 
     init(_ state: PoolState) { self.state = state }
@@ -27,7 +25,6 @@ package struct ProtectionReview {
 
     /// The reason why the pool protects no machine. Nil if it meets the conditions.
     package var obstacleOfPool: Message? {
-        if let refusal = state.refusal(ofFormat: Self.format) { return refusal.message }
         guard state.settings.availability.isOn else { return .availabilityIsOff }
         let servers = state.servers.values.count { !$0.isRemoved && !$0.mustJoinAgain }
         let voters = state.settings.voters.isEmpty ? min(servers, state.settings.voterLimit) : state.settings.voters.count
@@ -98,7 +95,7 @@ package struct ProtectionReview {
 
     /// The command that stores a server's report. Nil if it would change nothing that matters.
     func command(for report: HolderReport, of id: ServerID) -> PoolCommand? {
-        guard state.formatVersion >= Self.format, let server = state.servers[id], server.isSessionOpen else { return nil }
+        guard let server = state.servers[id], server.isSessionOpen else { return nil }
         let known = server.lease.holder
         let hasNewTerms = report.state == .ready && terms.map { known.asOf < $0.since && $0.since <= report.asOf } == true
         let confirmsLock = state.storage.locked(by: id).compactMap(\.lock).contains {

@@ -225,7 +225,7 @@ struct SnapshotReview {
         (changed.configuration, changed.requirements) = (change.configuration, target.requirements)
         changed.requirements.disks = change.requirements.disks
         // An interface that the machine still has keeps its present IP addresses.
-        for index in changed.requirements.interfaces.indices where state.formatVersion >= NetworkLimits.format {
+        for index in changed.requirements.interfaces.indices {
             changed.requirements.interfaces[index].isRestored = true
         }
         // The machine gets its former MAC addresses back, unless another machine has one now.

@@ -170,7 +170,6 @@ extension PoolStorage {
     /// The oldest snapshot with a read-only disk in a repository. A rollback leaves out such a disk if it was deleted. Without the
     /// repository, it would take the path for the choice of an administrator.
     private func snapshot(reading repository: Repository, _ pool: StorageSurroundings) -> MachineSnapshot? {
-        guard pool.format >= PoolLimits.securityFormat else { return nil }
         let folder = repository.place.path(of: "")
         // Local repositories can have the same path.
         guard repositories.values.count(where: { $0.place.path(of: "") == folder }) == 1 else { return nil }

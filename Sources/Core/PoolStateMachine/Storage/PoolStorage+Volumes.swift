@@ -75,7 +75,7 @@ extension PoolStorage {
         volumes(of: machine).filter { volume in
             // The account may have been revoked. The machine has no owner then.
             let owner = volume.owner.flatMap { pool.accounts[$0]?.id }
-            return (volume.kind == .disk || volume.isFirstBoot) && owner == machine.owner && volume.group == machine.group
+            return volume.kind == .disk && owner == machine.owner && volume.group == machine.group
                 && machines(having: volume, in: pool.machines) == [machine.id]
         }
     }
@@ -123,7 +123,7 @@ extension PoolStorage {
     {
         for planned in plan {
             var volume = planned.volume
-            if volume.kind == .disk || volume.isFirstBoot { volume.madeWith = machine }
+            if volume.kind == .disk { volume.madeWith = machine }
             if case .empty = planned.origin { volume.wasMadeEmpty = true }
             insert(volume)
             context.note(volume, .volumeCreated, .volumeBeingCreated(kind: volume.kind, volume: volume.name, size: volume.size))
@@ -140,8 +140,8 @@ extension PoolStorage {
                 .approveTemplateInstead(kind: volume.kind, volume: volume.name, template: template.name, approved: isApproved))
         }
         guard volume.kind != .export else { throw Refused(.volumeStateForbids, .exportNotShared(volume: volume.name)) }
-        guard volume.kind != .disk, !volume.isFirstBoot else {
-            throw Refused(.volumeStateForbids, .volumeNotApprovable(kind: volume.kind, volume: volume.name, firstBoot: volume.isFirstBoot))
+        guard volume.kind != .disk else {
+            throw Refused(.volumeStateForbids, .volumeNotApprovable(kind: volume.kind, volume: volume.name))
         }
         if isApproved { try requireReady(volume) }
         guard volume.isApproved != isApproved else { return }

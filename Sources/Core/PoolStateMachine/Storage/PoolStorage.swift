@@ -73,7 +73,7 @@ struct PoolStorage: Sendable {
     /// - Returns: whether the volume is gone.
     @discardableResult
     mutating func forget(_ volume: Volume, orFailWith cause: Message, _ pool: StorageSurroundings, _ context: inout ApplyContext) -> Bool {
-        guard pool.format >= PoolLimits.securityFormat, !machines(having: volume, in: pool.machines).isEmpty else {
+        guard !machines(having: volume, in: pool.machines).isEmpty else {
             remove(volume)
             return true
         }
@@ -122,6 +122,4 @@ struct StorageSurroundings {
     let servers: ServerTable
     let machines: MachineTable
     let accounts: AccountTable
-    /// The pool's data format.
-    let format: Int
 }

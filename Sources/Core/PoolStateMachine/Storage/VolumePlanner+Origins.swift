@@ -34,10 +34,6 @@ extension VolumePlanner {
             return PlannedContent(origin: definition.origin, size: .zero, space: .zero)
         case .imported(let package, let member): return try imported(from: package, member, definition)
         case .exported: throw Refused(.invalidValue, .exportWithoutMachine)
-        case .firstBoot(let settings):
-            try require(kind, among: [.iso], of: name, "first-boot")
-            try settings.check()
-            return PlannedContent(origin: definition.origin, size: Mebibytes(1), space: Mebibytes(1))
         case .adopted(let file):
             try checkAdoption(of: file, in: repository)
             return PlannedContent(origin: definition.origin, size: .zero, space: .zero)
@@ -165,42 +161,4 @@ extension VolumePlanner {
             throw Refused(.invalidValue, .adoptedPathInvalid(repository: repository.name))
         }
     }
-}
-
-extension FirstBoot {
-    fileprivate func check() throws(Refused) {
-        let isHostName =
-            (1...63).contains(hostName.utf8.count) && hostName.first != "-" && hostName.utf8.allSatisfy { $0.isInHostName }
-        guard isHostName else {
-            throw Refused(.invalidValue, .hostNameInvalid)
-        }
-        let bytes = keys.reduce(0) { $0 + $1.utf8.count }
-        guard keys.count <= PoolLimits.firstBootKeys, bytes <= PoolLimits.firstBootKeyBytes,
-            keys.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F } })
-        else {
-            throw Refused(.invalidValue, .firstBootKeysInvalid(limit: PoolLimits.firstBootKeys, bytes: PoolLimits.firstBootKeyBytes))
-        }
-        let addresses = [address, gateway].compactMap { $0 } + nameServers
-        guard nameServers.count <= PoolLimits.nameServers else {
-            throw Refused(.invalidValue, .tooManyNameServers(count: nameServers.count, limit: PoolLimits.nameServers))
-        }
-        if let wrong = addresses.first(where: { !$0.isAddress }) {
-            let field = wrong == address ? "address" : wrong == gateway ? "gateway" : "name-server"
-            throw Refused(.invalidValue, .firstBootAddressInvalid(field: field))
-        }
-    }
-}
-
-extension String {
-    /// Whether the text has only the characters of an IP address. The server that makes the ISO file checks the rest.
-    fileprivate var isAddress: Bool {
-        (2...64).contains(utf8.count) && utf8.allSatisfy { $0.isHexDigit || ".:/".utf8.contains($0) }
-    }
-}
-
-extension UInt8 {
-    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
-    fileprivate var isLetter: Bool { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20) }
-    fileprivate var isHexDigit: Bool { isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(self | 0x20) }
-    fileprivate var isInHostName: Bool { isDigit || isLetter || self == UInt8(ascii: "-") }
 }

@@ -150,13 +150,11 @@ struct VolumePlanner {
         }
         if case .adopted(let present) = definition.origin { file = present }
         let isManager = state.role(of: principal).map { $0 >= .manager } ?? false
-        let isFirstBoot = if case .firstBoot = definition.origin { true } else { definition.isFirstBoot && definition.origin.isFromOutside }
         var volume = Volume(
             id: id, name: definition.name, kind: definition.kind, repository: repository.id, file: file, size: size,
             state: .making(state.context.newTask), owner: owners.owner, group: owners.group,
             // The uploads of a manager need no further approval. A copy can have the secrets of a machine.
             isApproved: isManager && definition.kind != .disk && definition.origin.isFromOutside && !definition.isPrivate,
-            isFirstBoot: isFirstBoot,
             reserved: content.space,
             changedAt: state.appliedIndex)
         (volume.createdAt, volume.isRaw) = (state.context.proposedAt, definition.isRaw)
@@ -196,7 +194,7 @@ extension VolumeOrigin {
     fileprivate var isFromOutside: Bool {
         switch self {
         case .backup, .upload, .download, .imported, .adopted: true
-        case .empty, .savedState, .copy, .firstBoot, .restored, .exported: false
+        case .empty, .savedState, .copy, .restored, .exported: false
         }
     }
 }

@@ -73,7 +73,7 @@ package struct PoolDocument: APIObject {
             Field("servers", "The numbers of its servers."),
             Field("machines", "The numbers of its virtual machines."),
             Field("highAvailability", "The protection of virtual machines against the failure of a server."),
-            Field("machinesWithoutBackupPlan", "The number of your virtual machines that no plan backs up. Absent before data format 4."),
+            Field("machinesWithoutBackupPlan", "The number of your virtual machines that no plan backs up."),
             Field("openAlerts", "The number of open alerts that you see, without advice."),
             Field("alertsChangedAt", "The log index of the last change of the alerts. Read their list again when it changes."),
             Field("capacity", "The resources of all active servers together."),
@@ -114,7 +114,7 @@ package struct PoolSettingsDocument: APIObject {
         "PoolSettings", "Pool-wide settings.",
         [
             Field("overcommitRatio", .whole(PoolLimits.overcommitRatio), "The number of virtual CPUs for each physical CPU."),
-            Field("capacity", "The settings for the room for one failure, and for the balance; absent before data format 3."),
+            Field("capacity", "The settings for the room for one failure, and for the balance."),
             Field("voterLimit", .oneOf(PoolLimits.voterLimits), "The greatest number of servers that vote."),
             Field("voters", "The names of the voters that an administrator has chosen; absent if the pool chooses them."),
             Field(

@@ -21,7 +21,7 @@ extension API {
             .patch, "/v1/servers/{name}", for: .manager, "Renames a server.",
             """
             For managers. The virtual machines keep running. Their preferred servers and the chosen voters follow the new name. \
-            Earlier events keep the former name. Refused until the agents of all servers support data format 2.
+            Earlier events keep the former name.
             """,
             problems: [.notFound, .conflict])
     }

@@ -2,7 +2,6 @@ package struct UsageDocument: APIObject {
     package var times: [Int64]
     package var processors: [Double?]
     package var memory: [Double?]
-    // The answer of an older agent does not have these four lists.
     package var diskRead: [Double?]?
     package var diskWritten: [Double?]?
     package var networkReceived: [Double?]?

@@ -79,10 +79,6 @@ enum NetworkWords {
         .ipAddressTaken: """
         {vm?The virtual machine "{vm}"|Another virtual machine} has the address {address} in this network. => Choose another address.
         """,
-        .machineHasOldSeed: """
-        The virtual machine "{vm}" has the seed image {volume} of an earlier version of ovm, so it cannot have cloud-init settings too. \
-        => Detach that image first[: `ovm vm disk detach {vm} {volume}`].
-        """,
         .mtuOfBridge: """
         The pool does not change the MTU of the bridge {bridge}, because the bridge belongs to the servers. => Set the MTU in \
         /etc/network/interfaces on each server.

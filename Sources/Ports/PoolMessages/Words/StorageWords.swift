@@ -67,11 +67,6 @@ enum StorageWords {
         """,
         .ejectMediumFirst: "=> Eject the CD[: `ovm vm cd eject {vm}`].{@vm-cd-eject {vm}}",
         .fileKept: "The file was kept, because the pool did not make it. => [`ovm storage check` lists such files.]{@storage-check}",
-        .firstBootAddressInvalid: "{field:firstBoot} is invalid. => Enter an IP address such as {field=address?10.0.0.7/24|10.0.0.1}.",
-        .firstBootKeysInvalid: """
-        The SSH keys for the first boot are invalid. => Enter at most {limit} public keys of one line each, with at most {bytes} bytes in \
-        total.
-        """,
         .hostNameInvalid: """
         The guest's host name is invalid. => Use 1 to 63 letters, digits and inner hyphens, or a full name such as web.example.org with \
         at most 64 characters.
@@ -293,9 +288,8 @@ enum StorageWords {
         .volumeLimitReached: "The pool has reached its limit of {limit} disks and ISO files. => Delete some first.",
         .volumeNameUsedTwice: "The request uses the name \"{volume}\" twice. => Choose a different name for each disk.",
         .volumeNotApprovable: """
-        {kind:noun:capital} "{volume}" cannot be approved for shared use, because {firstBoot?it holds the first-boot settings of one \
-        virtual machine|it is writable}. => Instead, create a template from {firstBoot?that machine|a virtual machine that uses this \
-        disk}, and approve the template.
+        {kind:noun:capital} "{volume}" cannot be approved for shared use, because it is writable. => Instead, create a template from a \
+        virtual machine that uses this disk, and approve the template.
         """,
         .volumeNotCreated: "{kind:noun:capital} \"{volume}\" was not created. {cause}",
         .volumeNotDeleted: "{kind:noun:capital} \"{volume}\" was not deleted. {cause}",

@@ -125,10 +125,6 @@ struct BackupTargetHandlers: Handlers {
     private func targets(for request: APIRequest) async throws(APIRefusal) -> [BackupTarget] {
         return try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
             try TargetReach.require(for: request, state, context)
-            guard state.formatVersion >= BackupLimits.format else {
-                throw APIRefusal(
-                    PoolRefusal(.formatNotRaised, .commandNeedsFormat(needed: BackupLimits.format, version: state.formatVersion)))
-            }
             return state.backupTargets
         }.document
     }

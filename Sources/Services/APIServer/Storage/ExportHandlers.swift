@@ -29,12 +29,10 @@ struct ExportHandlers: Handlers {
             var export = ExportRequest(
                 format, disks: disks.map { ExportedDisk(device: $0.device, volume: $0.volume.id) },
                 to: named ?? .numbered(Self.repository(for: disks.map(\.volume), state)), isUEFI: settings.firmware == .uefi)
-            if state.formatVersion >= NetworkLimits.format {
-                let networks = machine.requirements.interfaces.map(\.bridge)
-                export.guest = ExportedGuest(
-                    uuid: machine.uuid, system: settings.system, networks: networks, domainType: machine.requirements.domainType)
-                export.guest?.unplugged = machine.requirements.interfaces.map(\.settings.isUnplugged)
-            }
+            let networks = machine.requirements.interfaces.map(\.bridge)
+            export.guest = ExportedGuest(
+                uuid: machine.uuid, system: settings.system, networks: networks, domainType: machine.requirements.domainType)
+            export.guest?.unplugged = machine.requirements.interfaces.map(\.settings.isUnplugged)
             return .machine(.numbered(machine.id), .export(export))
         }.document
         return try await MachineActionHandlers(api: api).beginTask(command, request)

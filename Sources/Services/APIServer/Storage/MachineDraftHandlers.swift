@@ -53,8 +53,6 @@ struct MachineDraftHandlers: Handlers {
             var settings = if let past { try past.settings() } else { try ConfigurationEdit.presentSettings(of: original) }
             if let networks = wanted.networks { try settings.move(to: networks, state) }
             var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
-            draft.removeFirstBoot()
-            let hadSeed = draft.settings.disks.count < settings.disks.count
             try draft.copyDisks(as: .disk)
             // The clone gives its owner the user data of the original.
             guard original.cloudInit?.userData.isEmpty != false || request.usable.sees(original) else {
@@ -72,7 +70,7 @@ struct MachineDraftHandlers: Handlers {
             var spec = MachineSpec(source, naming: state.nameOfServer).forCopy.allowed(for: caller)
             for note in spec.keepServers(of: state) { guest.note(note) }
             try guest.inherit(from: spec)
-            guest.choose(for: name, by: caller, isLikely: hadSeed, copying: original, state)
+            guest.choose(for: name, by: caller, isLikely: false, copying: original, state)
             return (draft, spec, guest)
         }.document
         let read = try MachineReading(draft.text, named: name.text)

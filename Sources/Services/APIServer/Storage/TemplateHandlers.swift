@@ -74,7 +74,6 @@ struct TemplateHandlers: Handlers {
                 let original = try state.machine(atPath: machine)
                 let settings = try ConfigurationEdit.presentSettings(of: original)
                 var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
-                draft.removeFirstBoot()
                 try draft.leaveOutMedia()
                 try draft.copyDisks(as: .templateDisk)
                 return (draft, MachineSpec(original, naming: state.nameOfServer).forTemplate, ImportDocument?.none)

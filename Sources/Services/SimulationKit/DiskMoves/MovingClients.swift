@@ -80,7 +80,7 @@ final class MovingClients {
 
     /// Tries to give the unfinished copy of a move to another machine. That machine would keep the path if the move fails.
     private static func intrusion(during move: TaskID?, _ state: PoolState) -> PoolCommand? {
-        guard let move, state.formatVersion >= PoolLimits.securityFormat, let name = VirtualMachineName("intruder"),
+        guard let move, let name = VirtualMachineName("intruder"),
             let copy = state.volumes.values.filter({ $0.state == .making(move) && $0.madeWith == nil }).min(by: { $0.id < $1.id })
         else { return nil }
         let disks = [MachineDisk(state.path(of: copy))]

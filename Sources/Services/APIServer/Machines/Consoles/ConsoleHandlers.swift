@@ -72,8 +72,6 @@ struct ConsoleHandlers: Handlers {
             }
             guard let place = state.consolePlace(of: machine, kind) else { throw Self.withoutConsole(machine) }
             let principal = String(decoding: caller.principal.description.utf8.prefix(ConsoleLimits.principalBytes), as: UTF8.self)
-            // An older format has no thumbnails.
-            let kind = kind == .thumbnail && state.formatVersion < PoolLimits.securityFormat ? .display : kind
             let wanted = ConsoleRequest(kind, of: machine.id, name: machine.name, epoch: place.epoch, principal: principal)
             return (wanted, place.server, context.mastership.master != nil)
         }

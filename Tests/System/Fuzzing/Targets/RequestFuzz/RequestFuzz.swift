@@ -147,7 +147,6 @@ private final class MemoryPool: PoolGateway, PoolArchive, ClockPort {
         let token = TokenID(state.appliedIndex.number)
         apply(.join(JoinRequest(token: token, secret: firstToken, server: Self.server("beta", 2))), .joiner(token))
         for number in [1, 2] as [UInt64] { apply(.hello(Self.hello(number)), .server(ServerID(number))) }
-        apply(.raiseFormat(version: PoolCommand.newestFormat), .master(ServerID(1)))
     }
 
     /// Ends the storage jobs, and lets the placed machines run.
