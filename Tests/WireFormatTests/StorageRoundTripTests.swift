@@ -51,7 +51,6 @@ struct StorageRoundTripTests {
         let name = try #require(VirtualMachineName("gone"))
         parts.storage.volumes[0].wasMadeEmpty = true
         parts.storage.volumes[0].formerUse = FormerUse(machine: VirtualMachineID(9), name: name, owners: owners)
-        parts.storage.volumes[0].formerUse?.generationID = UniqueIdentifier(high: 8, low: 9)
         let turn = DiskTurn(machine: VirtualMachineID(9), epoch: PlacementEpoch(4), server: ServerID(1))
         let span = WriteSpan(PieceRuns([3..<5]), end: .resting(seal: 5))
         let target = try #require(BackupName("nas"))

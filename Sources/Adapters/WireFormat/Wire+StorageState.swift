@@ -107,7 +107,6 @@ extension WireVolumeState {
             formerUse.machine = use.machine.number
             formerUse.name = use.name.text
             formerUse.owners = WireOwners(use.owners)
-            if let known = use.generationID { formerUse.generationID = WireUuid(known) }
         }
         writeRecords = volume.writeRecords.map { WireWriteRecord($0) }
         if let mark = volume.export { export = WireExportMark(mark) }
@@ -129,7 +128,6 @@ extension WireVolumeState {
         if hasFormerUse {
             guard let machine = VirtualMachineName(formerUse.name) else { throw .outOfRange("volume.former_use.name") }
             volume.formerUse = FormerUse(machine: VirtualMachineID(formerUse.machine), name: machine, owners: formerUse.owners.model)
-            if formerUse.hasGenerationID { volume.formerUse?.generationID = formerUse.generationID.model }
         }
         for record in writeRecords { volume.writeRecords.append(try record.model()) }
         if hasExport { volume.export = try export.model() }

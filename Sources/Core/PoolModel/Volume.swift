@@ -156,8 +156,6 @@ package struct FormerUse: Hashable, Sendable {
     package let machine: VirtualMachineID
     package let name: VirtualMachineName
     package let owners: ObjectOwners
-    /// That of the machine when it gave the disk up. Nil if the content has changed since.
-    package var generationID: UniqueIdentifier?
 
     package init(machine: VirtualMachineID, name: VirtualMachineName, owners: ObjectOwners) {
         self.machine = machine

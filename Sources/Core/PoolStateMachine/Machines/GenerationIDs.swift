@@ -26,11 +26,11 @@ struct GenerationIDs: Sendable {
         let gains = state.machines.generationIDs.gains
         guard !gains.isEmpty else { return }
         state.machines.generationIDs = GenerationIDs()
-        for gain in gains where !isCurrent(gain.path, for: gain.machine, state) { renewWithEvent(gain.machine, &state) }
+        for gain in gains where !isBlank(gain.path, for: gain.machine, state) { renewWithEvent(gain.machine, &state) }
     }
 
     /// Only a blank disk cannot be outdated. The guest may have run from a copy while its own disk was detached.
-    private static func isCurrent(_ path: String, for machine: VirtualMachineID, _ state: PoolState) -> Bool {
+    private static func isBlank(_ path: String, for machine: VirtualMachineID, _ state: PoolState) -> Bool {
         guard let volume = state.volumes.at(path), volume.wasMadeEmpty, volume.formerUse == nil else { return false }
         return state.machines.conflicting(with: MachineDisk(path)).allSatisfy { $0 == machine }
     }

@@ -173,7 +173,6 @@ extension PoolStorage {
             var adopted = volume
             adopted.state = .making(context.newTask)
             adopted.wasMadeEmpty = false
-            adopted.formerUse?.generationID = nil
             store(adopted, at: context.index)
             return beginJob(
                 .createVolume, about: .volume(volume.id), named: volume.name.text, volume.owners,

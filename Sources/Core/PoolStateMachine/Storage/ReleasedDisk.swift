@@ -7,8 +7,7 @@ struct ReleasedDisk: Sendable {
 
     static func all(of machine: VirtualMachine, keeping kept: [MachineDisk]) -> [ReleasedDisk] {
         guard machine.requirements.disks != kept else { return [] }
-        var use = FormerUse(machine: machine.id, name: machine.name, owners: ObjectOwners(owner: machine.owner, group: machine.group))
-        use.generationID = machine.generationID
+        let use = FormerUse(machine: machine.id, name: machine.name, owners: ObjectOwners(owner: machine.owner, group: machine.group))
         return machine.requirements.disks.filter { $0.access.isWritten && !kept.contains($0) }.map { ReleasedDisk(path: $0.path, use: use) }
     }
 
