@@ -100,6 +100,11 @@ package struct ReturnReview {
             let identity = account.externalIdentity.map { " for \(APIRefusal.shown($0.subject)) of \(APIRefusal.shown($0.issuer))" } ?? ""
             let exact = [account.name, account.externalIdentity?.issuer ?? "", account.externalIdentity?.subject ?? ""]
             settings.append(("the role administrator\(identity)", "\(exact) \(account.password?.hash ?? [])"))
+        case .device(let device, .create(let change)):
+            name = device
+            for case .named(let group) in change.groups.added {
+                settings.append(("a grant to the group \(Self.quoted(group.text))", "grant \(device) \(group.text)"))
+            }
         case .changeSettings(let change): add(change)
         case .alerts(.configure(let change)): try add(change)
         default: break

@@ -251,7 +251,7 @@ package struct LostObjectReading {
         var change = PoolDeviceChange()
         change.groups.added = try References.groups(device.groups)
         notes += device.locations.prefix(PoolLimits.servers).map { "It was at \(APIRefusal.shown($0))." }
-        notes.append("It has no address yet, and no device model may run as root. Check its groups, and use `ovm device set \(name)`.")
+        notes.append("It has no address yet, and no device model may run as root. Use `ovm device set \(name)`.")
         return .device(name: name, .create(change))
     }
 

@@ -316,6 +316,7 @@ struct SpecTests {
         for command in [PoolCommand.createRule(rule), .backup(.putPlan(plan, isNew: true))] { try await apply(command, to: old) }
         var grant = PoolDeviceChange()
         grant.groups.added = [.numbered(try #require(db.group))]
+        grant.allowsRoot = true
         try await apply(.device(name: "dongle", .create(grant)), to: old)
         let former = await view(old)
         let saved = try stored(SavedPool(await old.scene.gateway.state))
@@ -323,7 +324,12 @@ struct SpecTests {
         var reading = LostObjectReading(former, RestorePoolRequest(target: "vault"))
         try await apply(reading.command(saved.groups[0]), to: new)
         for network in saved.networks ?? [] { try await apply(NetworkHandlers.command(network), to: new) }
-        for device in saved.devices ?? [] { try await apply(reading.command(device), to: new) }
+        for device in saved.devices ?? [] {
+            let command = try reading.command(device)
+            let review = try ReturnReview(command, former, .none)
+            #expect(review.refusal(unlessAmong: nil)?.confirmation != nil)
+            try await apply(command, to: new)
+        }
         guard case .createRule(let sameRule)? = try reading.command(saved.rules[0], with: saved.machines),
             case .backup(.putPlan(let samePlan, _))? = try reading.command(saved.plans[0])
         else { throw Scene.Unexpected.stream }
@@ -339,6 +345,7 @@ struct SpecTests {
         expectWhole(
             try #require(former.devices.first), try #require(state.devices.first), blank: PoolDevice(name: "x"),
             except: "locations allowsRoot")
+        #expect(state.devices.first?.allowsRoot == false)
         let lan = try #require(former.network("lan"))
         expectWhole(
             lan, try #require(state.network("lan")), blank: Network(id: lan.id, name: try #require(NetworkName("x")), kind: .private),
