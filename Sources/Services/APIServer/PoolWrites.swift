@@ -15,6 +15,9 @@ struct Written: Sendable {
     /// The objects that the writer saw before.
     let visibility: Visibility
     let warnings: [Message]
+
+    /// For warnings that the command alone does not show.
+    func adding(_ more: [Message]) -> Written { Written(result: result, index: index, visibility: visibility, warnings: warnings + more) }
 }
 
 /// Proposes the commands of requests, and reads the state after them.

@@ -64,9 +64,8 @@ struct OracleCommands: Sendable {
             hostSettings: review.hostSettings(of: read.configuration))
         let copy = MachineDefinition(
             name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements, preferredServers: [])
-        return (
-            .createTemplate(definition), warnings(for: read, VirtualMachine(id: VirtualMachineID(0), copy, preferredServers: []), state)
-        )
+        let notes = warnings(for: read, VirtualMachine(id: VirtualMachineID(0), copy, preferredServers: []), state)
+        return (.createTemplate(definition), notes + template.settings.warningsOfCopy.map(\.advice.text))
     }
 
     func definition(of volume: OracleRepository.Volume, _ kind: VolumeKind) throws(APIRefusal) -> VolumeDefinition {

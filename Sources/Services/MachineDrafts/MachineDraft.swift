@@ -240,4 +240,7 @@ extension DomainSettings {
         ]
         return settings
     }
+
+    /// The losses of `copied(as:)` that an operator may not expect.
+    package var warningsOfCopy: [Message] { poolDevices.isEmpty ? [] : [Message.devicesNotCopied(devices: poolDevices).bounded] }
 }

@@ -68,6 +68,7 @@ package struct MachineRestore {
             if name != former { notes.append("The machine has the name \"\(name)\", because another machine has its former name.") }
             keepAddresses(&settings, isAdministrator: caller.role == .administrator)
         }
+        if isCopy { notes += original.settings.warningsOfCopy.map(\.advice.text) }
         let group = group ?? source.group(in: state).map { .numbered($0.id) }
         if group == nil, !isTrial, let former = source.backup.subject.labels["groupName"] {
             notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")

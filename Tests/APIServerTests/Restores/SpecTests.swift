@@ -287,6 +287,29 @@ struct SpecTests {
         #expect(child.cloudInit?.hasLogin == false)
     }
 
+    @Test("each kind of copy says that it gets no device")
+    func namesLostDevices() async throws {
+        let db = try await machine("db", in: old)
+        var grant = PoolDeviceChange()
+        grant.groups.added = [.numbered(try #require(db.group))]
+        grant.allowsRoot = true
+        try await apply(.device(name: "dongle", .create(grant)), to: old)
+        try await apply(.lockMachine(db.id, isOn: false), to: old)
+        let changed = try await old.scene.send("PATCH", "/v1/vms/db", #"{"devices": ["dongle"]}"#)
+        try #require(changed.status == 200, "\(changed.text)")
+
+        var restore = try await backup()
+        _ = try restore.newMachine(named: VirtualMachineName("copy"), group: nil, by: Self.root)
+        let clone = try await old.scene.send("POST", "/v1/vms/db/clone", #"{"name": "clone"}"#).document(MachineCreatedDocument.self)
+        try await endJobs(of: old)
+        let template = try await old.scene.send("POST", "/v1/templates", #"{"name": "gold", "fromMachine": "db"}"#)
+        try await endJobs(of: old)
+        let export = try await old.scene.send("POST", "/v1/vms/db/export")
+
+        for notes in [restore.notes, clone.notes ?? []] { #expect(notes.count { $0.contains("dongle") } == 1) }
+        for answer in [template, export] { #expect(try answer.warningCodes() == [Message.devicesNotCopied.code], "\(answer.text)") }
+    }
+
     @Test("groups, networks, rules, plans and targets come back whole")
     func restoresObjects() async throws {
         let db = try await machine("db", in: old)

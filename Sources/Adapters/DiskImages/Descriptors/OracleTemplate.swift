@@ -67,6 +67,7 @@ enum OracleTemplate {
         // Without pygrub, GRUB starts the kernel from within the guest. Every hvm machine gets its firmware anyway.
         let boot = [("kernel", copy.kernel), ("ramdisk", copy.ramdisk), ("extra", copy.commandLine), ("bootloader", copy.bootloader)]
         for (key, value) in boot where value != nil && copy.domainType != .hardwareVirtualized { machine.omit(.setting, key) }
+        if !source.poolDevices.isEmpty { machine.omit(.device, "pool_devices") }
         let kept = Set(settings.others.map(\.key))
         for setting in copy.others where !kept.contains(setting.key) {
             machine.omit(devices.contains(setting.key) ? .device : .setting, setting.key)

@@ -35,6 +35,7 @@ extension Message {
     package static let deviceServerTwice = Message(code: "device-server-twice")
     package static let deviceWasDeleted = Message(code: "device-was-deleted")
     package static let deviceWasSet = Message(code: "device-was-set")
+    package static let devicesNotCopied = Message(code: "devices-not-copied")
     package static let fixMemoryForDevice = Message(code: "fix-memory-for-device")
     package static let noSuchDevice = Message(code: "no-such-device")
     package static let stopHolderOfDevice = Message(code: "stop-holder-of-device")

@@ -78,6 +78,10 @@ enum PassthroughWords {
         Device {device} was {isNew?created|changed}. {locations?It is at {locations}|No server has it}. {groups?It is granted to \
         {groups}|It is granted to no group}.{root? Its device model may run as root.}
         """,
+        .devicesNotCopied: """
+        The copy does not get the PCI and USB devices of its original ({devices}), or the data on them. => Give them to a new \
+        machine if it needs them[: `ovm vm set NAME --device DEVICE`].
+        """,
         .fixMemoryForDevice: """
         => Give the memory and its maximum the same size while the machine is off[: `ovm vm set {vm} --memory SIZE --maxmem SIZE`].
         """,

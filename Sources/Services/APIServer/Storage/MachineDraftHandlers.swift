@@ -60,7 +60,7 @@ struct MachineDraftHandlers: Handlers {
             }
             var guest = asked
             for warning in past?.warnings ?? [] { guest.note(warning.advice.text) }
-            if !settings.poolDevices.isEmpty { guest.note("The clone does not get the PCI and USB devices of the original.") }
+            for warning in settings.warningsOfCopy { guest.note(warning.advice.text) }
             var source = original
             if let past { source.requirements.interfaces = past.snapshot.requirements.interfaces }
             // A clone for other networks must not reach those of the original.
@@ -162,6 +162,7 @@ private struct DraftValues: Sendable {
         var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: nil)
         settings.resize(memory: memory, virtualCPUs: virtualCPUs)
         var notes = try limits.apply(to: &settings)
+        for warning in base?.warningsOfCopy ?? [] { notes.append(warning.advice.text) }
         if let networks {
             try settings.move(to: networks, state)
         } else if base != nil {

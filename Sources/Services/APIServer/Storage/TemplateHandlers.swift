@@ -40,13 +40,13 @@ struct TemplateHandlers: Handlers {
     func createTemplate(_ request: APIRequest, _ wanted: CreateTemplateRequest) async throws(APIRefusal) -> Reply<TemplateDocument> {
         let name = try MachineReading.name(wanted.name)
         if let text = wanted.description { try ConfigurationEdit.checkDescription(text) }
-        let (draft, spec, imported) = try await draft(of: wanted, named: name, request)
+        let (draft, spec, imported, warnings) = try await draft(of: wanted, named: name, request)
         let read = try MachineReading(draft.text, named: name.text)
         let definition = TemplateDefinition(
             name: name, description: wanted.description ?? imported?.description ?? "", configuration: draft.text,
             requirements: read.requirements, volumes: draft.volumes, group: draft.group,
             hostSettings: api.review.hostSettings(of: read.configuration), spec: spec.text)
-        let written = try await writes.write(.createTemplate(definition), for: request)
+        let written = try await writes.write(.createTemplate(definition), for: request).adding(warnings)
         let made = try await writes.lookAfter(written) { state, context throws(APIRefusal) in
             var template = try Self.template(name.text)(state, context)
             template.task = template.task ?? state.unsuccessfulTask(of: written)
@@ -60,7 +60,7 @@ struct TemplateHandlers: Handlers {
     /// Writes the configuration of a template, whose disks are copied from a machine or imported from a package.
     private func draft(
         of wanted: CreateTemplateRequest, named name: TemplateName, _ request: APIRequest
-    ) async throws(APIRefusal) -> (MachineDraft, MachineSpec, ImportDocument?) {
+    ) async throws(APIRefusal) -> (MachineDraft, MachineSpec, ImportDocument?, [Message]) {
         let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
         switch (wanted.fromMachine, wanted.fromPackage) {
@@ -76,7 +76,7 @@ struct TemplateHandlers: Handlers {
                 var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
                 try draft.leaveOutMedia()
                 try draft.copyDisks(as: .templateDisk)
-                return (draft, MachineSpec(original, naming: state.nameOfServer).forTemplate, ImportDocument?.none)
+                return (draft, MachineSpec(original, naming: state.nameOfServer).forTemplate, ImportDocument?.none, settings.warningsOfCopy)
             }.document
         case (nil, let package?):
             var values = ImportMachineRequest(package: package, name: name.text)
@@ -94,7 +94,7 @@ struct TemplateHandlers: Handlers {
                 try MachineImport(choices, by: caller, state)
             }.document
             if let obstacle = plan.obstacles.first { throw obstacle }
-            return (plan.draft, MachineSpec(), plan.document)
+            return (plan.draft, MachineSpec(), plan.document, [])
         default:
             throw APIRefusal(
                 .badRequest, cause: "A template needs exactly one source.", remedy: "Send either `fromMachine` or `fromPackage`.")

@@ -23,6 +23,7 @@ struct MachineWarnings {
         case .suspend:
             guard let target = state.suspensionTarget(of: machine), target.root == nil else { return [] }
             return [.suspendsToOwnDisk(vm: machine.name, server: state.name(of: target.server))]
+        case .export where !machine.requirements.devices.isEmpty: return [.devicesNotCopied(devices: machine.requirements.devices)]
         case .snapshot(.create): return ofFullCopy()
         case .snapshot(.rollBack(let rollback)):
             guard let snapshot = state.snapshots(of: machine).first(where: { $0.id == rollback.target }) else { return [] }
