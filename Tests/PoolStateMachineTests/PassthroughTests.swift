@@ -157,6 +157,47 @@ struct PassthroughTests {
         #expect(scene.protection(of: machine) == .off)
     }
 
+    @Test("no choice of servers or addresses ends a demanded protection", arguments: [true, false])
+    func keepsDemandedProtection(isRunning: Bool) throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try isRunning ? scene.runningWithCard("a") : scene.askingForCard("a")
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.one, PoolScene.three]))))
+        scene.confirm(PoolScene.two)
+        func preferring(_ servers: [ServerID], _ wish: ProtectionWish? = nil) -> PoolCommand {
+            .changeMachine(machine, MachineChange(preferredServers: servers.map { MemberReference.numbered($0) }, protection: wish))
+        }
+
+        scene.refuses(preferring([PoolScene.two], .on), with: .preferredServersLackDevices)
+        scene.apply(preferring([PoolScene.two, PoolScene.three], .on))
+        scene.refuses(preferring([PoolScene.two]), with: .preferredServersLackDevices)
+        scene.refuses(preferring([PoolScene.three]), with: .preferredServersLackDevices)
+        scene.refuses(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three], at: ""))), with: .deviceProtectsMachine)
+        scene.apply(preferring([PoolScene.two], .auto))
+
+        #expect(scene.state.machines[machine]?.preferredServers == [PoolScene.two])
+    }
+
+    @Test("a machine without its spare is not shown as protected, and fails over when the spare is back")
+    func awaitsSpare() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let id = try scene.runningWithCard("a")
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three]))))
+        scene.confirm(PoolScene.two)
+        let machine = try #require(scene.state.machines[id])
+        let session = try #require(scene.state.servers[PoolScene.two]).session
+        #expect(PoolView(scene.state, seenBy: .everything).countSafe(on: PoolScene.two) == 1)
+
+        try scene.plug(into: PoolScene.three, product: 2)
+        let view = PoolView(scene.state, seenBy: .everything)
+        scene.apply(.lease(server: PoolScene.two, session: session, .fenced(.leaseEnded)), by: .master(PoolScene.one))
+        try scene.plug(into: PoolScene.three)
+
+        #expect(view.awaitsSpareDevice(machine) && view.countSafe(on: PoolScene.two) == 0)
+        #expect(view.obstacleToProtection(of: machine)?.code == Message.spareDeviceMissing.code)
+        let freed = try #require(scene.state.machines[id])
+        #expect(freed.waitsForStart && scene.state.outlook(ofStarting: freed) == .ready(on: PoolScene.three))
+    }
+
     @Test("a group needs the grant at each start, and only an administrator needs none")
     func checksGrants() throws {
         var scene = try PoolScene.withCard(on: [PoolScene.two])

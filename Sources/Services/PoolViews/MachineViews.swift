@@ -32,7 +32,7 @@ extension MachineDocument {
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             isLocked: machine.isLocked, owner: state.ownerName(of: machine), group: state.groupName(of: machine)?.text)
         waitsForDisks = state.awaitedRepositories(of: machine).isEmpty ? nil : true
-        protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true)
+        protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true, state)
         (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)
         // Each change of a tag sends this document to the web pages, so it must stay small and cheap.
         if (1...256).contains(machine.tags.count) {
@@ -68,6 +68,7 @@ package struct BorrowedNames: Equatable, Sendable {
         guard machine.awaitedStart == nil, state.sightings(of: machine).isEmpty, state.awaitedRepositories(of: machine).isEmpty else {
             return nil
         }
+        guard !state.awaitsSpareDevice(machine) else { return nil }
         membersChangedAt = state.membersChangedAt
         owner = state.ownerName(of: machine)
         group = state.groupName(of: machine)

@@ -4,10 +4,10 @@ package import PoolRequests
 package import PoolStateMachine
 
 extension MachineProtectionDocument {
-    package init(_ machine: VirtualMachine, waitsForDisks: Bool) {
+    package init(_ machine: VirtualMachine, waitsForDisks: Bool, _ state: PoolView) {
         let status =
             switch machine.placement?.protection {
-            case .on?: waitsForDisks ? "unprotected" : "protected"
+            case .on?: waitsForDisks || state.awaitsSpareDevice(machine) ? "unprotected" : "protected"
             case .wanted?: "pending"
             case .off?: "unprotected"
             case nil: "not-running"
@@ -18,7 +18,7 @@ extension MachineProtectionDocument {
     /// With the reason, which depends on other objects and takes time to find.
     package init(explaining machine: VirtualMachine, _ state: PoolView) {
         let lost = state.awaitedRepositories(of: machine).first.flatMap { state.repository($0) }
-        self.init(machine, waitsForDisks: lost != nil)
+        self.init(machine, waitsForDisks: lost != nil, state)
         let obstacle = (lost.map { Message.machineWaitsForDisks(repository: $0.name) } ?? state.obstacleToProtection(of: machine))?.shown
         (reason, remedy) = (obstacle?.sentence, obstacle?.remedy)
     }

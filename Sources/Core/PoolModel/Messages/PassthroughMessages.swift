@@ -38,6 +38,8 @@ extension Message {
     package static let devicesNotCopied = Message(code: "devices-not-copied")
     package static let fixMemoryForDevice = Message(code: "fix-memory-for-device")
     package static let noSuchDevice = Message(code: "no-such-device")
+    package static let preferredServersLackDevices = Message(code: "preferred-servers-lack-devices")
+    package static let spareDeviceMissing = Message(code: "spare-device-missing")
     package static let stopHolderOfDevice = Message(code: "stop-holder-of-device")
     package static let useOtherTypeForDevice = Message(code: "use-other-type-for-device")
 }

@@ -120,7 +120,7 @@ enum NextStartKeeper {
             lastAddress = approval.lastAddress
             try DeviceReview(state).checkRoom(for: later.requirements, machine)
         }
-        if later.requirements.devices != machine.requirements.devices { try state.protection.check(later, replacing: machine) }
+        if !later.requirements.devices.isEmpty { try state.protection.check(later, replacing: machine) }
         guard let server = machine.placement?.server else { return (later, lastAddress) }
         try PassthroughReview(of: later, state).requireDevices(on: server)
         let processor = state.directory.processor(for: later.requirements, bootingOn: server)

@@ -21,6 +21,7 @@ struct PoolDeviceReview {
             let former = try existing(name)
             let device = try changed(former, by: change)
             try requireHolders(of: former, toKeep: device)
+            if device.locations != former.locations { try requireSpares(with: device) }
             return device
         case .delete:
             _ = try existing(name)
@@ -80,9 +81,16 @@ struct PoolDeviceReview {
             guard isAllowed, device.location(on: place.server) == place else {
                 throw Refused(.deviceConflict, .deviceHeld(device: former.name, vm: holder.name))
             }
-            if holder.protection == .on, holder.isProtected, device.locations.count < 2 {
-                throw Refused(.protectionUnavailable, .deviceProtectsMachine(vm: holder.name, device: former.name))
-            }
         }
+    }
+
+    /// A machine that must be protected keeps its spare, also while it is off.
+    private func requireSpares(with device: PoolDevice) throws(Refused) {
+        let losers = state.machines.stored.filter { stored in
+            guard stored.machine.protection == .on, stored.machine.requirements.devices.contains(device.name) else { return false }
+            return DeviceReach(of: stored.machine, with: device, state).isWorse(than: DeviceReach(of: stored.machine, state))
+        }
+        guard let first = losers.map({ $0.machine.name }).min() else { return }
+        throw Refused(.protectionUnavailable, .deviceProtectsMachine(vm: first, device: device.name))
     }
 }

@@ -124,21 +124,19 @@ package struct ProtectionReview {
         // The end of a lease crashes a guest with a device. After a fault of all servers, only `on_crash` would start it again.
         if machine.requirements.endActions.onCrash?.isRestart == false { return Message.deviceNeedsRestart(vm: machine.name) }
         // After a power cut, the spare may be missing for a while. The machine's own server could then never confirm a new protection.
-        let isConfirmed = machine.isProtected
-        let equipped = state.activeServers.count { server in
-            if server.id == machine.placement?.server { return true }
-            guard machine.preferredServers.isEmpty || machine.preferredServers.contains(server.id) else { return false }
-            guard server.roles.contains(.virtualMachine) else { return false }
-            if isConfirmed { return names.allSatisfy { state.devices[$0]?.location(on: server.id) != nil } }
-            return names.allSatisfy { state.devices.works($0, on: server) }
-        }
-        return equipped >= 2 ? nil : Message.devicePreventsProtection(devices: names)
+        if DeviceReach(of: machine, state).hasSpare(mustWork: !machine.isProtected) { return nil }
+        return Message.devicePreventsProtection(devices: names, vm: machine.name, preferred: !machine.preferredServers.isEmpty)
+    }
+
+    /// Whether a failure would leave a machine off until a device is back. Its placement stays protected, so that it starts then.
+    func awaitsSpareDevice(_ machine: VirtualMachine) -> Bool {
+        !machine.requirements.devices.isEmpty && machine.isProtected && !DeviceReach(of: machine, state).hasSpare(mustWork: true)
     }
 
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
     package func obstacle(to machine: VirtualMachine) -> Message? {
         switch machine.placement.map({ ($0.protection, $0.server) }) {
-        case (.on, _)?: nil
+        case (.on, _)?: awaitsSpareDevice(machine) ? Message.spareDeviceMissing(devices: machine.requirements.devices) : nil
         case (.wanted, let server)?: .protectionAwaited(server: state.directory[server].name)
         case (.off, _)?, nil: machine.protection == .off ? .protectionIsOff(vm: machine.name) : missingCondition(of: machine)
         }
@@ -193,6 +191,11 @@ package struct ProtectionReview {
         let hasChanged = machine.requirements.devices != before?.devices || machine.requirements.endActions != before?.endActions
         if hasChanged, let reason = obstacleOfDevices(to: machine) {
             throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: reason))
+        }
+        if let former, !machine.requirements.devices.isEmpty, machine.preferredServers != former.preferredServers,
+            DeviceReach(of: machine, state).isWorse(than: DeviceReach(of: former, state))
+        {
+            throw Refused(.protectionUnavailable, .preferredServersLackDevices(vm: machine.name, devices: machine.requirements.devices))
         }
         let repositories = volumes.compactMap { state.repository($0.repository) }.filter(isShared)
         let isNew = { (path: String) in repositories.contains { path.hasPrefix($0.place.path(of: "")) } }

@@ -65,7 +65,8 @@ enum PassthroughWords {
         """,
         .devicePreventsProtection: """
         No second server that the machine may use has all its devices ({devices}). => Check that they are plugged in[: \
-        `ovm device ls`]. An administrator can add those of another server[ with `ovm device set`].
+        `ovm device ls`]. An administrator can add those of another server[ with `ovm device set`].{preferred? Or give the machine more \
+        preferred servers[: `ovm vm set {vm} --preferred SERVER,SERVER`].}
         """,
         .deviceProtectsMachine: """
         Virtual machine {vm} must be protected, so a second server must have the device {device}. => Add another server first, or let \
@@ -86,6 +87,14 @@ enum PassthroughWords {
         => Give the memory and its maximum the same size while the machine is off[: `ovm vm set {vm} --memory SIZE --maxmem SIZE`].
         """,
         .noSuchDevice: "There is no device {device}. => Look at the list of devices[: `ovm device ls`].",
+        .preferredServersLackDevices: """
+        Virtual machine {vm} must be protected, so two of its preferred servers must have all its devices ({devices}). => Choose two \
+        such servers, or let the machine run without protection[: `ovm vm set {vm} --protect auto`].
+        """,
+        .spareDeviceMissing: """
+        No other server that the machine may use reports all its devices ({devices}). After a failure, the machine stays off until they \
+        are back. => Plug them in again[. `ovm device ls` shows where they are missing].
+        """,
         .stopHolderOfDevice: "=> Stop the machine that uses the device[. `ovm device show {device}` names it, if you may see it].",
         .useOtherTypeForDevice: "=> Use a machine of the type hvm, or do without the device[: `ovm vm set {vm} --device none`].",
     ]

@@ -82,7 +82,7 @@ struct LiveDocuments: Sendable {
     private mutating func updateMachines(_ state: PoolView, _ turn: LiveTurn, isReview: Bool, isElsewhere: Bool) -> Set<VolumeID> {
         let former = machines.renew(
             state.storedMachines, turn,
-            suspecting: { isElsewhere || isReview && $0.machine.awaitedStart != nil && $0.machine.placement == nil },
+            suspecting: { isElsewhere || isReview && ($0.machine.waitsForStart || !$0.machine.requirements.devices.isEmpty) },
             { MachineDocument($0.machine, state, isComplete: false) })
         guard turn.former != nil, let present = machines.changes(after: turn.version - 1) else { return [] }
         var paths: Set<String> = []

@@ -66,7 +66,8 @@ enum PoolMetrics {
             memory.add(bytes(machine.requirements.memory), name)
             processors.add(machine.requirements.virtualCPUs, name)
         }
-        return [counts, awaited, MetricTable(unprotected, machines.count { $0.placement != nil && !$0.isProtected })] + [
+        let exposed = machines.count { $0.placement != nil && (!$0.isProtected || state.awaitsSpareDevice($0)) }
+        return [counts, awaited, MetricTable(unprotected, exposed)] + [
             MetricTable(unlisted, max(0, machines.count - APILimits.machinesOfMetrics)), statuses, memory, processors,
         ]
     }

@@ -19,6 +19,9 @@ struct MachineWarnings {
         case .change(let change):
             let added = change.configuration?.requirements.disks.added(to: machine.requirements.disks) ?? []
             return ofUsedDisks(added) + ofSavedDisks(change.nextStart)
+        case .start where machine.protection == .on && !machine.requirements.devices.isEmpty:
+            guard let reason = state.obstacleToProtection(of: machine) else { return [] }
+            return [.protectionRefused(vm: machine.name, reason: reason)]
         case .migrate(let wish): return ofMigration(wish)
         case .suspend:
             guard let target = state.suspensionTarget(of: machine), target.root == nil else { return [] }
