@@ -198,6 +198,32 @@ struct PassthroughTests {
         #expect(freed.waitsForStart && scene.state.outlook(ofStarting: freed) == .ready(on: PoolScene.three))
     }
 
+    @Test("a rolling reboot starts a guest on no server whose turn is still to come, while its own server may return")
+    func stopsOnce() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let id = try scene.runningWithCard("a")
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three]))))
+        let wish = PoolReboot(servers: [.numbered(PoolScene.two), .numbered(PoolScene.three)], mayShutDown: true)
+        let begun = scene.apply(.maintain(.rebootPool(wish)))
+        let task = try scene.task(begun)
+
+        scene.apply(.maintain(.advance(task, step: 0, next: PoolScene.two)), by: .master(PoolScene.one))
+        scene.observe(id, .stopped(.requested, cause: .empty))
+
+        let machine = try #require(scene.state.machines[id])
+        #expect(scene.state.outlook(ofStarting: machine) == .impossible)
+        #expect(scene.state.blockedReason(toStarting: machine)?.code == Message.waitsForRebootedServer.code)
+        scene.refuses(.startMachine(id), with: .waitsForRebootedServer, by: .master(PoolScene.one))
+        var spared = scene
+        spared.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.one]))))
+        #expect(spared.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
+        var unplugged = scene
+        try unplugged.plug(into: PoolScene.two, product: 2)
+        #expect(unplugged.state.outlook(ofStarting: machine) == .ready(on: PoolScene.three))
+        scene.apply(.maintain(.giveUp(task, step: 1, cause: .foreign("late"))), by: .master(PoolScene.one))
+        #expect(scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.three))
+    }
+
     @Test("a group needs the grant at each start, and only an administrator needs none")
     func checksGrants() throws {
         var scene = try PoolScene.withCard(on: [PoolScene.two])

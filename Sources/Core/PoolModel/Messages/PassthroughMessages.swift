@@ -42,4 +42,5 @@ extension Message {
     package static let spareDeviceMissing = Message(code: "spare-device-missing")
     package static let stopHolderOfDevice = Message(code: "stop-holder-of-device")
     package static let useOtherTypeForDevice = Message(code: "use-other-type-for-device")
+    package static let waitsForRebootedServer = Message(code: "waits-for-rebooted-server")
 }

@@ -67,6 +67,7 @@ struct OperationReview {
         guard outlook != .busy else {
             throw Refused(.noServerFits, .serversBusyStarting(vm: machine.name))
         }
+        if outlook == .impossible, decision.chosen != nil { throw Refused(.noServerFits, .waitsForRebootedServer(vm: machine.name)) }
         let (server, _) = try state.placer.chosen(
             of: state.placer.shown(decision, to: state.visibility(beside: machine)), for: machine, .start)
         return machine.start(

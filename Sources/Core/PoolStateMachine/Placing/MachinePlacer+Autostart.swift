@@ -37,6 +37,7 @@ extension MachinePlacer {
         let (decision, outlook) = decideAutomatically(machine, [:])
         switch outlook {
         case .impossible:
+            if decision.chosen != nil { return Message.waitsForRebootedServer(vm: machine.name) }
             if let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
                 return .sequence([excess.cause, excess.remedy(for: machine.name)])
             }
@@ -137,6 +138,7 @@ extension MachinePlacer {
     ) -> (decision: PlacementDecision, outlook: StartOutlook) {
         let found = decidePlacement(for: machine)
         var able = found.verdicts.filter { if case .score = $0.finding { true } else { false } }
+        if !machine.requirements.devices.isEmpty { able = avoidingSecondStop(of: machine, among: able) }
         // A start that hangs cannot be taken back. So a server with one gets a machine only after the others have failed for a while.
         let prompt = able.filter { !state.machines.automaticStarts(on: $0.server).hasOverdue }
         let hasFailedLong = machine.awaitedStart.map { !$0.failures.isEmpty && $0.doublings >= Self.doublingsOfLongFault } ?? false
@@ -157,6 +159,17 @@ extension MachinePlacer {
         guard let free = candidates.first(where: isFree) else { return (found, .busy) }
         let others = found.verdicts.filter { $0.server != free.server }
         return (PlacementDecision(chosen: free.server, verdicts: [free] + others), .ready(on: free.server))
+    }
+
+    /// A guest with a device cannot migrate. So a rolling reboot would stop it again on each server whose turn is still to come.
+    private func avoidingSecondStop(of machine: VirtualMachine, among able: [PlacementVerdict]) -> [PlacementVerdict] {
+        guard let job = state.maintenanceJobs.first(where: { $0.toStop.contains(machine.id) }), let reboot = job.reboot,
+            let home = job.server.flatMap({ state.servers[$0] }), machine.lastServer == home.id,
+            machine.awaitedStart?.failures.isEmpty == true
+        else { return able }
+        let rebooted = able.filter { $0.server == home.id || !reboot.remaining.contains($0.server) }
+        let mayReturn = job.stage != .moving && machine.requirements.devices.allSatisfy { state.devices.works($0, on: home) }
+        return rebooted.isEmpty && !mayReturn ? able : rebooted
     }
 }
 

@@ -97,5 +97,9 @@ enum PassthroughWords {
         """,
         .stopHolderOfDevice: "=> Stop the machine that uses the device[. `ovm device show {device}` names it, if you may see it].",
         .useOtherTypeForDevice: "=> Use a machine of the type hvm, or do without the device[: `ovm vm set {vm} --device none`].",
+        .waitsForRebootedServer: """
+        The machine waits for the reboot of its server. On another server with its devices, the rolling reboot would shut it down again. \
+        => If you accept that, start it now[: `ovm vm start {vm}`].
+        """,
     ]
 }
