@@ -18,11 +18,13 @@ extension PoolScene {
         return change
     }
 
-    fileprivate mutating func plug(into id: ServerID, product: UInt16 = 1, obstacle: DeviceObstacle? = nil) throws {
+    fileprivate mutating func plug(into id: ServerID, product: UInt16 = 1, obstacle: DeviceObstacle? = nil, isStorage: Bool = false) throws
+    {
         let server = try #require(state.servers[id])
         let address = try #require(DeviceAddress("0000:03:00.0"))
         var facts = try #require(server.facts)
         facts.devices = [HostDevice(address: address, product: DeviceProduct(vendor: 1, product: product), label: "", obstacle: obstacle)]
+        facts.devices[0].isStorage = isStorage
         apply(.serverFacts(server: id, session: server.session, facts), by: .server(id))
     }
 
@@ -222,6 +224,21 @@ struct PassthroughTests {
         #expect(unplugged.state.outlook(ofStarting: machine) == .ready(on: PoolScene.three))
         scene.apply(.maintain(.giveUp(task, step: 1, cause: .foreign("late"))), by: .master(PoolScene.one))
         #expect(scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.three))
+    }
+
+    @Test("two disks get one name only with consent")
+    func guardsData() throws {
+        var scene = try PoolScene.protected()
+        for server in [PoolScene.one, PoolScene.two] { try scene.plug(into: server, isStorage: true) }
+        var second = PoolScene.card(on: [PoolScene.two])
+
+        scene.refuses(.device(name: "disk", .create(PoolScene.card(on: [PoolScene.one, PoolScene.two]))), with: .deviceHoldsData)
+        scene.apply(.device(name: "disk", .create(PoolScene.card(on: [PoolScene.one]))))
+        scene.refuses(.device(name: "disk", .change(second)), with: .deviceHoldsData)
+        second.allowsDifferentData = true
+        scene.apply(.device(name: "disk", .change(second)))
+
+        #expect(scene.state.devices["disk"]?.locations.count == 2)
     }
 
     @Test("a group needs the grant at each start, and only an administrator needs none")

@@ -16,10 +16,12 @@ struct PassthroughRoundTripTests {
             hypervisor: "")
         facts.devices = [HostDevice(address: address, product: product, label: "key", obstacle: .usedByDomain0)]
         facts.devices[0].controller = DeviceAddress("00:14.0")
+        facts.devices[0].isStorage = true
         var change = PoolDeviceChange()
         change.locations = [.init(server: .numbered(ServerID(1)), address: address), .init(server: .numbered(ServerID(2)), address: nil)]
         change.groups.added = [.numbered(GroupID(4))]
         change.allowsRoot = false
+        change.allowsDifferentData = true
         var needs = MachineRequirements(domainType: .hvm, memory: Mebibytes(64), virtualCPUs: 1)
         needs.devices = ["key"]
         let machine = MachineDefinition(

@@ -76,6 +76,9 @@ struct PassthroughTests {
         #expect(devices.last?.controller?.text == "0000:00:14.0")
         #expect(try tree.obstacle(hasIOMMU: false) == .noIOMMU)
         #expect(try tree.obstacle(of: "1-2", hasIOMMU: false) == nil)
+        #expect(devices.map(\.isStorage) == [false, true, false])
+        try tree.write("sys/devices/\(DeviceTree.dongle)/1-2:1.0/bInterfaceClass", "08\n")
+        #expect(DeviceInventory(hasIOMMU: true, root: tree.root).read().last?.isStorage == true)
     }
 
     @Test(

@@ -7,6 +7,7 @@ struct SimulatedDeviceDocument: Codable, Sendable {
     let label: String
     let obstacle: String?
     let controller: String?
+    let isStorage: Bool?
 
     init(_ device: HostDevice) {
         address = device.address.text
@@ -14,6 +15,7 @@ struct SimulatedDeviceDocument: Codable, Sendable {
         label = device.label
         obstacle = device.obstacle?.rawValue
         controller = device.controller?.text
+        isStorage = device.isStorage
     }
 
     /// Returns the devices, sorted by address.
@@ -31,6 +33,7 @@ struct SimulatedDeviceDocument: Codable, Sendable {
             guard document.controller == nil || device.controller?.bus == .pci else {
                 throw DocumentFault("`controller` is no PCI address")
             }
+            device.isStorage = document.isStorage ?? false
             devices.append(device)
         }
         return devices.sorted { $0.address < $1.address }

@@ -9,6 +9,7 @@ extension WireHostDevice {
         address = device.address.text
         product = device.product.description
         label = device.label
+        isStorage = device.isStorage
         controller = device.controller?.text ?? ""
         obstacle = device.obstacle?.rawValue ?? ""
     }
@@ -18,6 +19,7 @@ extension WireHostDevice {
             address: try WireField.present(DeviceAddress(address), "device.address"),
             product: try WireField.present(DeviceProduct(product), "device.product"), label: label)
         device.controller = DeviceAddress(controller)
+        device.isStorage = isStorage
         guard !obstacle.isEmpty else { return device }
         let known: DeviceObstacle = try WireField.choice(obstacle, "device.obstacle")
         device.obstacle = known
@@ -65,6 +67,7 @@ extension WirePoolDeviceChange {
         }
         groups = WireListChange(change.groups) { WireField.text($0) }
         if let value = change.allowsRoot { allowsRoot = value }
+        allowsDifferentData = change.allowsDifferentData
     }
 
     fileprivate func model() throws(WireError) -> PoolDeviceChange {
@@ -76,6 +79,7 @@ extension WirePoolDeviceChange {
         }
         change.groups = try groups.model(WireField.group)
         if hasAllowsRoot { change.allowsRoot = allowsRoot }
+        change.allowsDifferentData = allowsDifferentData
         return change
     }
 }

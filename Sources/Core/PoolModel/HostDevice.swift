@@ -83,6 +83,8 @@ package struct HostDevice: Hashable, Sendable {
     package var obstacle: DeviceObstacle?
     /// The PCI function to which a USB device is connected. A guest with that function gets the device too.
     package var controller: DeviceAddress?
+    /// Whether its class is that of disks and their controllers.
+    package var isStorage = false
 
     package init(address: DeviceAddress, product: DeviceProduct, label: String, obstacle: DeviceObstacle? = nil) {
         self.address = address

@@ -50,6 +50,8 @@ package struct PoolDeviceChange: Hashable, Sendable {
     package var locations: [Location] = []
     package var groups = ListChange<GroupReference>()
     package var allowsRoot: Bool?
+    /// The consent that a storage device among `locations` shares its name with another device.
+    package var allowsDifferentData = false
 
     package init() {}
 }

@@ -45,7 +45,8 @@ function NameDialog({ server, found, view, onClose }) {
   const [existing, setExisting] = useState("");
   const locations = [{ server, address: found.address }];
   const send = (/** @type {Form} */ form) => {
-    if (existing) return request("PATCH", `/devices/${part(existing)}`, { body: { locations } }).then(arrival);
+    const allowDifferentData = form.has("allowDifferentData");
+    if (existing) return request("PATCH", `/devices/${part(existing)}`, { body: { locations, allowDifferentData } }).then(arrival);
     const settings = { locations, addGroups: listOf(form.get("groups")), allowRoot: form.has("allowRoot") };
     return request("POST", "/devices", { body: { name: form.get("name").trim(), settings } }).then(arrival);
   };
@@ -60,6 +61,9 @@ function NameDialog({ server, found, view, onClose }) {
         help=${former ? `This replaces ${former.address}.` : "Devices with one name can replace each other."}
         onChange=${(event) => setExisting(event.target.value)}
       />
+      ${existing && html`
+        <${Check} label="Allow different data" name="allowDifferentData" help="Disks need this. The pool copies no data between them." />
+      `}
       ${!existing && html`
         <${Field} label="Name" name="name" required data-focus placeholder="dongle" help="It cannot change later." />
         <${AccessFields} />

@@ -109,8 +109,8 @@ if wants lease; then
   needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
   needs "the guests are protected" 'server=2 reports $card none; server=3 reports 1-2 none
     until_true $PATIENCE "pool pool set --ha-slots none"
-    pool device set card --pci xen2:$card
-    pool device set stick --usb xen3:1-2
+    pool device set card --pci xen2:$card --allow-different-data
+    pool device set stick --usb xen3:1-2 --allow-different-data
     until_true $PATIENCE "is_protected pv && is_protected hvm"'
   step "the end of the lease ends the guests" './boot.sh isolate 1
     in_dom0 "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log; xl list

@@ -46,13 +46,16 @@ package struct DeviceInventory {
             let label = sysfs.text("\(node)/product") ?? "USB device"
             var found = HostDevice(address: address, product: product, label: label, obstacle: isUsed ? .usedByDomain0 : nil)
             found.controller = sysfs.chain(to: node).last { $0.bus == .pci }
+            found.isStorage = sysfs.names(in: node).contains { sysfs.hexadecimal("\(node)/\($0)/bInterfaceClass") == 8 }
             return found
         case .pci:
             guard let code = sysfs.text("\(node)/class")?.dropFirst(2), !Self.platformClasses.contains(where: { code.hasPrefix($0) }),
                 let product = readProduct("\(node)/vendor", "\(node)/device")
             else { return nil }
             let label = Self.classNames[String(code.prefix(4))] ?? Self.classNames[String(code.prefix(2))] ?? "PCI device"
-            return HostDevice(address: address, product: product, label: label, obstacle: obstacle(of: address, isUsed: isUsed))
+            var found = HostDevice(address: address, product: product, label: label, obstacle: obstacle(of: address, isUsed: isUsed))
+            found.isStorage = code.hasPrefix("01")
+            return found
         }
     }
 

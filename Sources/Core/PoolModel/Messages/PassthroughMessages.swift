@@ -24,6 +24,7 @@ extension Message {
     package static let deviceBindsGuest = Message(code: "device-binds-guest")
     package static let deviceExists = Message(code: "device-exists")
     package static let deviceHeld = Message(code: "device-held")
+    package static let deviceHoldsData = Message(code: "device-holds-data")
     package static let deviceIsUnavailable = Message(code: "device-is-unavailable")
     package static let deviceLimitReached = Message(code: "device-limit-reached")
     package static let deviceListInvalid = Message(code: "device-list-invalid")

@@ -49,12 +49,22 @@ struct PoolDeviceReview {
             if let address = wanted.address { device.locations.append(try location(at: address, on: server, for: former.name)) }
         }
         device.locations = device.locations.filter { state.servers[$0.server]?.isRemoved == false }.sorted { $0.server < $1.server }
+        if device.locations.count > 1, !change.allowsDifferentData,
+            device.locations.contains(where: { !former.locations.contains($0) && holdsData($0) })
+        {
+            throw Refused(.deviceConflict, .deviceHoldsData(device: former.name))
+        }
         let groups = ListChange(
             clears: change.groups.clears, added: try state.accountTable.groups(change.groups.added),
             removed: try state.accountTable.groups(change.groups.removed))
         device.groups = groups.applied(to: former.groups).filter { state.groups[$0] != nil }.sorted()
         device.allowsRoot = change.allowsRoot ?? former.allowsRoot
         return device
+    }
+
+    private func holdsData(_ place: PoolDevice.Location) -> Bool {
+        let reported = state.servers[place.server]?.facts?.devices ?? []
+        return reported.contains { $0.isStorage && ($0.address == place.address || $0.controller == place.address) }
     }
 
     private func location(at address: DeviceAddress, on server: Server, for name: String) throws(Refused) -> PoolDevice.Location {

@@ -125,6 +125,7 @@ package struct DeviceSettingsRequest: APIObject {
     package var addGroups: [String]?
     package var removeGroups: [String]?
     package var allowRoot: Bool?
+    package var allowDifferentData: Bool?
 
     package static let schema = SchemaNotes(
         "DeviceSettings", "The settings of a device. An absent key keeps its value.",
@@ -134,6 +135,7 @@ package struct DeviceSettingsRequest: APIObject {
             Field("addGroups", .groupName, "Further groups whose machines may use it."),
             Field("removeGroups", .groupName, "The groups whose machines no longer start with it."),
             Field("allowRoot", "Whether hvm machines may use it. Their device model then runs as root."),
+            Field("allowDifferentData", "Lets this request add a storage device to a name with several servers. No data is copied."),
         ])
 
     package init() {}

@@ -52,6 +52,11 @@ enum PassthroughWords {
         The change would take the device {device} from virtual machine {vm}, which uses it now. => Stop the machine first[: `ovm vm stop \
         {vm}`].
         """,
+        .deviceHoldsData: """
+        The name {device} would stand for storage devices in several servers. The pool copies no data between them, so a guest could \
+        find old data after a start. => Give each one its own name. If the guest keeps no data there, allow different data[ with \
+        `--allow-different-data`].
+        """,
         .deviceIsUnavailable: "No guest can get it, because {reason}.",
         .deviceLimitReached: "The pool has reached its limit of {limit} devices. => Delete one[ with `ovm device delete`].",
         .deviceListInvalid: "A virtual machine can have at most {limit} devices, and each of them only once. => Shorten the list.",

@@ -49,7 +49,7 @@ enum OpenAPIExample {
         "Repository.lockedBy", "Repository.warnings",
         "CreateMachine.devices", "ChangeMachine.devices", "Requirements.devices", "DeviceLocation.blockedReason",
         "ServerDevice.blockedCode",
-        "ServerDevice.blockedReason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups",
+        "ServerDevice.blockedReason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups", "DeviceSettings.allowDifferentData",
         "RestoreBackup.inPlace", "RestoreBackup.keepDisks", "RestoreTest.cause", "RestorePool.next", "PoolRestore.next",
         "Backup.otherPool", "BackupResult.fault", "BackupResult.task", "BackupTarget.fault", "AddBackupTarget.privateKey",
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",

@@ -1,5 +1,6 @@
 import AgentCore
 import APIDocuments
+import MachineDrafts
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -73,6 +74,8 @@ struct PassthroughHandlers: Handlers {
         change.groups.added = try References.groups(wanted.addGroups ?? [])
         change.groups.removed = try References.groups(wanted.removeGroups ?? [])
         change.allowsRoot = wanted.allowRoot
+        change.allowsDifferentData = wanted.allowDifferentData ?? false
+        if change.allowsDifferentData, wanted.locations?.isEmpty != false { throw .surplusField("allowDifferentData", with: "`locations`") }
         return change
     }
 

@@ -39,7 +39,7 @@ struct DemoServer: Sendable {
             let settings = """
                 { "sharedFolder": \(Self.quoted(shared)), "variesLoad": \(variesLoad), "devices": [
                   { "address": "0000:01:00.0", "product": "1000:0097", "label": "SAS controller", "obstacle": "used-by-domain-0" },
-                  { "address": "0000:03:00.0", "product": "144d:a808", "label": "NVMe controller" },
+                  { "address": "0000:03:00.0", "product": "144d:a808", "label": "NVMe controller", "isStorage": true },
                   { "address": "1-2", "product": "0529:0001", "label": "Licence dongle" }
                 ] }
 

@@ -27,6 +27,8 @@ struct PassthroughCommands: AsyncParsableCommand {
         var group: [NameListArgument] = []
         @Flag(inversion: .prefixedNo, help: "Let hvm machines use the device. Their device model then runs as root on the server.")
         var allowRoot: Bool?
+        @Flag(help: "Give disks in several servers one name, although a guest then finds other data on each server.")
+        var allowDifferentData = false
 
         func validate() throws { _ = try request() }
 
@@ -36,6 +38,8 @@ struct PassthroughCommands: AsyncParsableCommand {
             request.locations = locations.isEmpty ? nil : locations
             request.addGroups = group.isEmpty ? nil : group.names
             request.allowRoot = allowRoot
+            request.allowDifferentData = allowDifferentData ? true : nil
+            if allowDifferentData, locations.isEmpty { throw ValidationError("Use --allow-different-data together with --pci or --usb.") }
             return request
         }
 
@@ -57,7 +61,7 @@ struct PassthroughCommands: AsyncParsableCommand {
                 The pool notes the vendor and the product at each address, and checks them before each start. A machine is protected only \
                 if two servers have its devices. Only hvm machines can use a USB device, so that needs --allow-root.
 
-                Each start can choose another server. So never give two disks one name: the guest would find old data.
+                Each start can choose another server. So the pool refuses one name for two disks: the guest would find old data.
 
                   ovm device create dongle --usb alpha:1-2 --usb beta:1-4 --group lab --allow-root
                   ovm device create card --pci alpha:0000:03:00.0
