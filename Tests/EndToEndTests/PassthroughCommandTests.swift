@@ -26,6 +26,7 @@ struct PassthroughCommandTests {
             try output("vm create -f \(scene.folder)/out-vm.cfg --device card")
         }
 
+        #expect(try output("vm set one --device crad -o json", status: 1).contains("no-such-device"))
         try output("vm start one")
 
         #expect(try output("server devices alpha").contains("used by one"))

@@ -154,6 +154,7 @@ struct PassthroughTests {
         _ = try full.runningWithCard("b")
         let refusals = full.state.roomForOneFailure().servers.flatMap(\.misfits).compactMap(\.refusal)
         #expect(refusals == [.device("card", .taken), .device("card", .taken)])
+        #expect(full.state.roomForOneFailure().message?.includes(.capacityIsLacking(device: true)) == true)
 
         scene.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.three], at: ""))))
         #expect(scene.protection(of: machine) == .off)

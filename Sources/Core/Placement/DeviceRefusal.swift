@@ -37,7 +37,7 @@ package enum DeviceRefusal: Hashable, Sendable {
 
     package func remedy(for device: String, of machine: VirtualMachineName) -> Message {
         switch self {
-        case .notGranted: .askForDevice(device: device)
+        case .notGranted: .askForDevice
         case .needsOtherType: .useOtherTypeForDevice(vm: machine)
         case .needsRoot: .allowRootForDevice(device: device)
         case .needsWholeMemory: .fixMemoryForDevice(vm: machine)

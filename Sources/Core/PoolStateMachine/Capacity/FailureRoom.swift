@@ -10,7 +10,7 @@ package struct FailureRoom: Hashable, Sendable {
     package var hasRoom: Bool { servers.allSatisfy(\.hasRoom) }
 
     /// The first machine that would not fit, with advice. Nil if all fit.
-    package var message: Message? { cause.map { .capacityIsLacking(cause: $0) } }
+    package var message: Message? { cause.map { .capacityIsLacking(cause: $0, device: $0.includes(.cannotGiveDevice)) } }
 
     /// The first machine that would not fit. Nil if all fit.
     package var cause: Message? { (servers.first { !$0.misfits.isEmpty } ?? servers.first { !$0.hasRoom })?.cause }

@@ -29,6 +29,8 @@ struct PassthroughReview {
                 if refusal(of: name, for: former) != nil { continue }
             } else if !isMember, !isAdministrator {
                 throw refused(name, .notGranted)
+            } else if isAdministrator, state.devices[name] == nil {
+                throw Refused(.deviceNotFound, .noSuchDevice(device: name))
             }
             if let found = refusal(of: name, for: machine) { throw refused(name, found) }
         }

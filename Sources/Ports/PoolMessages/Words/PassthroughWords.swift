@@ -13,8 +13,8 @@ enum PassthroughWords {
         """,
         .allowRootForDevice: "=> An administrator can allow that, at a risk for the server[: `ovm device set {device} --allow-root`].",
         .askForDevice: """
-        => Check the name[ with `ovm device ls`]. An administrator can create the device, and grant it to the machine's group[: `ovm \
-        device set {device} --group GROUP`].
+        => Check the spelling of the name[ with `ovm device ls`]. If it is right, ask an administrator to create the device[ (`ovm device \
+        create`)], or to grant it to the machine's group[ (`ovm device set`)].
         """,
         .becauseDeviceAbsent: "the server reports no device at that address",
         .becauseDeviceDiffers: "another product ({product}) is at its address now",

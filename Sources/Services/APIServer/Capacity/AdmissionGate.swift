@@ -25,14 +25,15 @@ final class AdmissionGate: Sendable {
         else { return nil }
         let wait = budgets.withLock { $0[caller.payer]?.wait() ?? .zero }
         guard local.settings.capacity.admission == .refuse else {
-            return wait > .zero ? nil : cause(of: entry, in: local, caller).map { .capacityWasTaken(cause: $0) }
+            guard wait <= .zero, let found = cause(of: entry, in: local, caller) else { return nil }
+            return Message.capacityWasTaken(cause: found, device: found.includes(.cannotGiveDevice))
         }
         try await waitForBudget(of: caller)
         switch await pool.read(.linearizable, seenBy: visibility, { state, _ in state }) {
         case .refused(let cause, let context): throw .notTaken(cause, context)
         case .value(let state, _):
             guard let cause = cause(of: entry, in: state, caller) else { return nil }
-            throw APIRefusal(.conflict, .capacityWouldBeTaken(cause: cause))
+            throw APIRefusal(.conflict, .capacityWouldBeTaken(cause: cause, device: cause.includes(.cannotGiveDevice)))
         }
     }
 

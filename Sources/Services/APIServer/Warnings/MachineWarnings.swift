@@ -44,7 +44,10 @@ struct MachineWarnings {
 
     /// - Parameter isStarting: such a machine reports its obstacles itself.
     func afterCreation(isStarting: Bool) -> [Message] {
-        let found = ofUsedDisks(machine.requirements.disks) + ofAddresses(replacing: [], isEdit: false)
+        var found = ofUsedDisks(machine.requirements.disks) + ofAddresses(replacing: [], isEdit: false)
+        for name in machine.requirements.devices where !state.devices.contains(where: { $0.name == name }) {
+            found.append(.noSuchDevice(device: name))
+        }
         guard !isStarting else { return found }
         // The disks that are still being made are no obstacle.
         var ready = machine
