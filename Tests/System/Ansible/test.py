@@ -146,6 +146,21 @@ class ModuleTests(unittest.TestCase):
 
         self.assertEqual(len(show("written")["addresses"]), 2, "the IPv6 address stays")
 
+    def test_a_machine_gets_devices_and_the_features_of_its_server(self):
+        ovm("device create card --pci alpha:03:00.0 --allow-root")
+        ovm("device create dongle --usb alpha:1-2 --allow-root --group shop")
+
+        play(
+            changes(vm("licensed", memory="256M", networks=["inner"], cpu="host", devices=["dongle"])),
+            changes(vm("licensed", devices=[])),
+            fails(vm("licensed", devices=["dongel"]), "dongel"),
+        )
+        ovm("vm set licensed --maxmem 256M --device card")
+        play(changes(vm("licensed", cpu="baseline", group="shop", devices=["dongle"])))
+
+        machine = show("licensed")
+        self.assertEqual((machine["cpu"], machine["requirements"]["devices"]), ("baseline", ["dongle"]))
+
     def test_the_power_state_follows_the_play(self):
         ovm("vm create lamp --memory 256M --disk 16M --network shop")
 

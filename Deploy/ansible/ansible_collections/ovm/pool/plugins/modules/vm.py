@@ -17,7 +17,7 @@ options:
   configuration:
     type: str
     description:
-      - The text of a vm.cfg. It excludes I(template), I(memory), I(vcpus), I(disks), I(repository) and I(networks).
+      - The text of a vm.cfg. It excludes I(template), I(memory), I(vcpus), I(disks), I(repository), I(networks), I(cpu) and I(devices).
       - The module fails if an existing machine has other settings. Change them with C(ovm vm edit).
   memory: {type: str, description: "The memory, such as C(512M) or C(4G). A running machine can grow only up to its C(maxmem)."}
   vcpus: {type: int, description: The number of virtual CPUs. A running machine can grow only up to its C(maxvcpus).}
@@ -66,6 +66,14 @@ options:
   autostart: {type: bool, description: Whether the pool starts the machine again after its server was off.}
   protect: {type: str, choices: [auto, "on", "off"], description: Whether another server starts the machine after a failure.}
   preferred_servers: {type: list, elements: str, description: The only servers that may run the machine. An empty list allows all.}
+  cpu:
+    type: str
+    choices: [baseline, host]
+    description: The guest gets the CPU features that all servers have, or all those of its own. The machine must be off for a change.
+  devices:
+    type: list
+    elements: str
+    description: The names of all its PCI and USB devices. An empty list removes them. The machine must be off for a change.
   delete_disks: {type: bool, default: false, description: "With C(absent), also delete the disks that were made with the machine."}
   force: {type: bool, default: false, description: "With C(absent), cut the power of a machine that is not off."}
 """
@@ -105,7 +113,7 @@ from ipaddress import ip_address, ip_interface, ip_network
 from ansible_collections.ovm.pool.plugins.module_utils.client import Failure, MachineModule
 
 DIGEST_TAGS = dict(user_data="ansible/user-data", network_config="ansible/network-config")
-SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers")
+SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers", "cpu", "devices")
 CLOUD_INIT = ("ssh_keys", "user", "hostname", "dns", "search_domains", *DIGEST_TAGS)
 CABLE = ("own_address", "unplugged", "vlans")
 TEXTS = dict(type="list", elements="str")
@@ -120,6 +128,8 @@ OPTIONS = dict(
     own_address=dict(type="bool"),
     unplugged=dict(type="bool"),
     vlans=TEXTS,
+    devices=TEXTS,
+    cpu=dict(choices=["baseline", "host"]),
     vcpus=dict(type="int"),
     tags=dict(type="dict"),
     cloud_init=dict(type="bool"),
@@ -165,6 +175,7 @@ def wishes(params):
         firewall=lambda texts: sorted({rule(text) for text in texts}),
         ssh_keys=lambda texts: sorted(set(re.findall(r"^ *([^#\s].*?)\s*$", "\n".join(texts).replace("\t", " "), re.MULTILINE))),
         vlans=lambda names: sorted(set(names)),
+        devices=lambda names: sorted(set(names)),
         preferred_servers=lambda names: sorted(set(names)),
         tags=lambda tags: {str(key): text if text is None or isinstance(text, str) else json.dumps(text) for key, text in tags.items()},
         user_data=lambda text: f"{len(text.encode())} secret bytes",
@@ -195,6 +206,8 @@ def describe(module, machine, wished):
         autostart=machine["autostart"],
         protect=machine.get("protection", {}).get("setting"),
         preferred_servers=sorted(machine["preferredServers"]),
+        cpu=machine["cpu"],
+        devices=sorted(needs.get("devices", [])),
         group=machine.get("group"),
         networks=[interface["bridge"] for interface in machine["interfaces"]],
         gateways=sorted(str(ip_address(text)) for text in first.get("gateways", [])),
@@ -279,7 +292,9 @@ def private_file(module, text):
 
 
 def setting_options(values):
-    options = {key: values.get(key) for key in ("memory", "vcpus", "protect")}
+    options = {key: values.get(key) for key in ("memory", "vcpus", "protect", "cpu")}
+    if "devices" in values:
+        options["device"] = values["devices"] or "none"
     if "autostart" in values:
         options["autostart"] = "on" if values["autostart"] else "off"
     if "preferred_servers" in values:
@@ -325,11 +340,17 @@ def create(module, wished):
 def update(module, machine, present, wished):
     name = module.name
     new = {key: value for key, value in wished.items() if value != present[key]}
+    # The new group may lack the grants of the old devices, and the old group those of the new ones.
+    later_devices = new.get("devices") if "group" in new else None
+    if later_devices:
+        new["devices"] = [device for device in present["devices"] if device in later_devices]
     if any(key in new for key in SETTINGS):
         module.change("vm set", name, **setting_options(new))
     # The group decides which networks the machine may use. The firewall must be ready before a new interface.
     if "group" in new:
         module.change("vm set", name, group=new["group"])
+    if later_devices:
+        module.change("vm set", name, device=later_devices)
     if "firewall" in new:
         module.change("vm firewall", name, clear=True, allow=new["firewall"])
     for network in new.get("networks", [])[len(present.get("networks", [])):]:
@@ -402,7 +423,7 @@ def converge(module):
 
 
 def main():
-    exclusive = [("configuration", key) for key in ("template", "memory", "vcpus", "disks", "repository", "networks")]
+    exclusive = [("configuration", key) for key in ("template", "memory", "vcpus", "disks", "repository", "networks", "cpu", "devices")]
     MachineModule(OPTIONS, mutually_exclusive=exclusive).finish(converge)
 
 
