@@ -316,6 +316,17 @@ struct ForeignPackageTests {
         #expect(machine.configuration.contains("hda") && !machine.configuration.contains("/bin"))
     }
 
+    @Test("the named devices of a vm.cfg stop its import")
+    func namesPoolDevices() async throws {
+        try workshop.write(try workshop.makeDisk(), to: "a.img")
+        try workshop.write("name = 'a'; memory = 64; disk = ['file:/a.img,xvda,w']; pool_devices = ['key']".utf8, to: "vm.cfg")
+        try shell("tar -czf a.tgz vm.cfg a.img")
+
+        let found = try await imported("a.tgz")
+
+        #expect(found.machine?.omissions.contains(.init(.device, "pool_devices")) == true)
+    }
+
     @Test("a raw disk that is shorter than its partitions needs an explicit request, although a descriptor names it")
     func findsCutDisk() async throws {
         try shell("truncate -s 8M a.img; echo ,6M | /sbin/sfdisk -q a.img; truncate -s 4M a.img")
