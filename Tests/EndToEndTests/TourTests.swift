@@ -4,11 +4,11 @@ import Foundation
 import NIOPosix
 import Testing
 
-@Suite("The tour in the README")
+@Suite("The tour in the manual")
 struct TourTests {
     /// The commands of the section "A tour", as a reader copies them.
     private static func commands() throws -> [String] {
-        let lines = try String(contentsOfFile: "\(LayoutRoot.path)/README.md", encoding: .utf8).components(separatedBy: "\n")
+        let lines = try String(contentsOfFile: "\(LayoutRoot.path)/docs/first-steps/demo.md", encoding: .utf8).components(separatedBy: "\n")
         let start = try #require(lines.firstIndex(of: "## A tour"))
         return lines[(start + 1)...].prefix { !$0.hasPrefix("## ") }.filter { $0.hasPrefix("    ") }.map { String($0.dropFirst(4)) }
     }
@@ -29,7 +29,7 @@ struct TourTests {
         #expect(day.count > 280 && Set(day).count > 100)
     }
 
-    @Test("the full demonstration has a pool in use, in which each command works, in the order of the README")
+    @Test("the full demonstration has a pool in use, in which each command works, in the order of the tour")
     func works() async throws {
         let scene = try ProgramScene()
         let commands = try Self.commands()

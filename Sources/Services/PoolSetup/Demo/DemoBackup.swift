@@ -33,7 +33,7 @@ struct DemoBackup {
         _ = try await pool.ask { try await $0.call(BackupAPI.addBackupPlan, body: plan) }
     }
 
-    /// All backups take half a minute. So a pool that stays waits only for web01, with which the tour of the README begins.
+    /// All backups take half a minute. So a pool that stays waits only for web01, with which the tour in the manual begins.
     private func backUp() async throws {
         _ = try await pool.ask { try await $0.call(BackupAPI.runBackupPlan, "nightly") }
         let isOnce = pool.settings.isOnce
