@@ -71,7 +71,7 @@ struct HolderHostTests {
                 mkdir \(root); cd \(root); put() { mkdir -p "${1%/*}"; printf "$2" > "$1"; }
                 put proc/self/mounts '/dev/a / ext4 rw 0 0\\nnas:/ /nfs nfs4 proto=tcp 0 0\\nnas:/ /fast nfs4 rw,proto=rdma 0 0\\n'
                 put proc/9/comm qemu-system-i38; put proc/9/cmdline 'qemu\\0-xen-domid\\0007\\0'
-                mkdir proc/9/fd; ln -s /nfs/a.qcow2 proc/9/fd/5
+                mkdir proc/9/fd; ln -s /nfs/a.qcow2 proc/9/fd/5; ln -s /sys/devices/pci0000:00/0000:00:03.0/config proc/9/fd/6
                 put sys/bus/xen-backend/devices/vbd-7-51712/physical_device fd:1
                 mkdir -p sys/dev/block; ln -s ../dm-1 sys/dev/block/253:1
                 put proc/10/comm lvm; put proc/10/cmdline 'lvm\\0lvcreate\\0--devices\\0/dev/dm-7\\0'; put proc/11/comm lvm

@@ -106,7 +106,7 @@ struct GuestDisks {
             for descriptor in names(in: "\(root)/proc/\(process)/fd") {
                 guard let path = SystemFile.linkTarget("\(root)/proc/\(process)/fd/\(descriptor)"), path.hasPrefix("/") else { continue }
                 if !path.hasPrefix("/dev/") {
-                    if !path.hasPrefix("/proc/"), !path.hasPrefix("/memfd:") { files.append(path) }
+                    if !path.hasPrefix("/proc/"), !path.hasPrefix("/sys/"), !path.hasPrefix("/memfd:") { files.append(path) }
                 } else if case let device = String(path.dropFirst(5)), SystemFile.exists(folder(device)) {
                     devices.insert(device)
                     cached.insert(device)
