@@ -93,6 +93,23 @@ struct PassthroughTests {
         scene.refuses(.device(name: "card", .change(PoolScene.card(on: [PoolScene.two]))), with: .becauseDeviceInDomain0)
     }
 
+    @Test("another device of the same model prevents the start, until an administrator names it")
+    func checksSerialNumber() throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let machine = try scene.askingForCard("a")
+        let server = try #require(scene.state.servers[PoolScene.two])
+        var facts = try #require(server.facts)
+        let twin = DeviceProduct(vendor: 1, product: 1, serial: "B\n")
+        facts.devices = [HostDevice(address: facts.devices[0].address, product: twin, label: "")]
+        scene.apply(.serverFacts(server: server.id, session: server.session, facts), by: .server(server.id))
+
+        scene.refuses(.startMachine(machine), with: .becauseDeviceDiffers(product: "0001:0001/B"))
+        scene.apply(.device(name: "card", .change(PoolScene.card(on: [server.id]))))
+        try scene.start(machine)
+
+        #expect(scene.state.machines[machine]?.placement?.server == server.id)
+    }
+
     @Test("a USB controller and a device at its port do not get two names")
     func linksController() throws {
         var scene = try PoolScene.withCard(on: [PoolScene.two])

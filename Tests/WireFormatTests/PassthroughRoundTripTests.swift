@@ -10,7 +10,7 @@ struct PassthroughRoundTripTests {
     @Test("facts, requests, requirements and names are kept in entries and in a snapshot")
     func roundTrips() throws {
         let address = try #require(DeviceAddress("1-2.4"))
-        let product = DeviceProduct(vendor: 0x529, product: 1)
+        let product = DeviceProduct(vendor: 0x529, product: 1, serial: "a/b:1")
         var facts = ServerFacts(
             totalMemory: .zero, reservedMemory: .zero, processors: 1, cards: [], bridges: [], storageRoots: [], domainTypes: [],
             hypervisor: "")

@@ -16,17 +16,30 @@ private final class DeviceTree {
         try add(Self.dongle, to: "bus/usb/devices", ["idVendor": "0529", "idProduct": "0001", "product": "Dongle\u{1b}"])
         try add("0000:00:14.0/usb1/1-3", to: "bus/usb/devices", ["idVendor": "0001", "idProduct": "0001", "bDeviceClass": "09"])
         try makeFolder(above: "run/xen/file")
+        try makeFolder(above: "etc/udev/rules.d/file")
     }
 
     deinit { try? FileManager.default.removeItem(atPath: root) }
 
-    func obstacle(of address: String = "0000:01:00.0", hasIOMMU: Bool = true) throws -> DeviceObstacle? {
-        let device = DeviceInventory(hasIOMMU: hasIOMMU, root: root).read().first { $0.address.text == address }
+    func obstacle(of address: String = "0000:01:00.0", iommu: IOMMU = .complete) throws -> DeviceObstacle? {
+        let device = DeviceInventory(iommu: iommu, root: root).read().first { $0.address.text == address }
         return try #require(device).obstacle
     }
 
+    func assigned(_ address: String = "0000:01:00.0") throws -> AssignedDevice {
+        let found = DeviceInventory(iommu: .complete, root: root).read().first { $0.address.text == address }
+        let device = try #require(found)
+        return AssignedDevice(name: "one", address: device.address, product: device.product, allowsRoot: true)
+    }
+
+    /// The conditions of the rules for udev.
+    func matches() throws -> [String] {
+        let text = try String(contentsOfFile: "\(root)/etc/udev/rules.d/55-ovm-passthrough.rules", encoding: .utf8)
+        return text.components(separatedBy: "SUBSYSTEM==\"block\", ").dropFirst().map { $0.components(separatedBy: ", ENV")[0] }
+    }
+
     func addFunction(_ place: String, code: String) throws {
-        try add(place, to: "bus/pci/devices", ["class": "0x\(code)", "vendor": "0x8086", "device": "0x10d3", "reset": ""])
+        try add(place, to: "bus/pci/devices", ["class": "0x\(code)", "vendor": "0x8086", "device": "0x10d3", "reset": "", "driver": ""])
     }
 
     func add(_ place: String, to list: String, _ files: [String: String] = ["uevent": ""]) throws {
@@ -68,17 +81,17 @@ struct PassthroughTests {
         let tree = try DeviceTree()
         unlink("\(tree.root)/sys/devices/0000:00:14.0/reset")
 
-        let devices = DeviceInventory(hasIOMMU: true, root: tree.root).read()
+        let devices = DeviceInventory(iommu: .complete, root: tree.root).read()
 
         let lines = devices.map { "\($0.address) \($0.product) \($0.label)" }
         #expect(lines == ["0000:00:14.0 8086:10d3 USB controller", "0000:01:00.0 8086:10d3 NVMe controller", "1-2 0529:0001 Dongle"])
         #expect(devices.map(\.obstacle) == [.noReset, nil, nil])
         #expect(devices.last?.controller?.text == "0000:00:14.0")
-        #expect(try tree.obstacle(hasIOMMU: false) == .noIOMMU)
-        #expect(try tree.obstacle(of: "1-2", hasIOMMU: false) == nil)
+        #expect(try tree.obstacle(iommu: .missing) == .noIOMMU)
+        #expect(try tree.obstacle(of: "1-2", iommu: .missing) == nil)
         #expect(devices.map(\.isStorage) == [false, true, false])
         try tree.write("sys/devices/\(DeviceTree.dongle)/1-2:1.0/bInterfaceClass", "08\n")
-        #expect(DeviceInventory(hasIOMMU: true, root: tree.root).read().last?.isStorage == true)
+        #expect(DeviceInventory(iommu: .complete, root: tree.root).read().last?.isStorage == true)
     }
 
     @Test(
@@ -106,6 +119,94 @@ struct PassthroughTests {
 
         #expect(try tree.obstacle() == .usedByDomain0)
         #expect(try tree.obstacle(of: "1-2") == nil)
+    }
+
+    @Test(
+        "an idle disk with data keeps its controller, but on USB a mere file system does not",
+        arguments: [
+            ("etc/fstab", "LABEL=\"my\\040disk\"\t/mnt ext4 noauto\n", true), ("etc/crypttab", "safe /dev/sda none\n", true),
+            ("run/udev/data/b8:0", "E:ID_FS_TYPE=LVM2_member\nE:ID_FS_USAGE=raid\n", true),
+            ("run/udev/data/b8:0", "E:ID_FS_USAGE=filesystem\n", false), ("run/udev/data/b8:0", "E:ID_PART_TABLE_TYPE=gpt\n", false),
+        ])
+    func findsIdleDisk(file: String, text: String, keepsUSB: Bool) throws {
+        for (place, address) in [(DeviceTree.card, "0000:01:00.0"), (DeviceTree.dongle, "1-2")] {
+            let tree = try DeviceTree()
+            try tree.add("\(place)/block/sda", to: "class/block", ["dev": "8:0"])
+            try tree.write("run/udev/data/b8:0", "S:disk/by-label/my\\x20disk\nE:ID_FS_TYPE=\n")
+            try tree.write("etc/crypttab", "#old /dev/sda none\n")
+            #expect(try tree.obstacle(of: address) == nil)
+
+            try tree.write(file, text)
+
+            let expected: DeviceObstacle? = keepsUSB || address != "1-2" ? .hasData : nil
+            #expect(try tree.obstacle(of: address) == expected)
+        }
+    }
+
+    @Test(
+        "a controller keeps its serial number without its driver, but the next device at the address does not get it",
+        arguments: [("nvme", "serial"), ("scsi_host", "host_sas_address"), ("scsi_disk", "device/wwid")])
+    func keepsSerialNumber(kind: String, attribute: String) throws {
+        let tree = try DeviceTree()
+        try tree.add("\(DeviceTree.card)/first", to: "class/\(kind)", [attribute: "S1  "])
+        #expect(try tree.assigned().product.description == "8086:10d3/S1")
+
+        unlink("\(tree.root)/sys/class/\(kind)/first")
+        #expect(try tree.assigned().product.serial == "S1")
+
+        unlink("\(tree.root)/sys/bus/pci/devices/0000:01:00.0")
+        try tree.addFunction("new/\(DeviceTree.card)", code: "010802")
+        #expect(try tree.assigned().product.description == "8086:10d3")
+    }
+
+    @Test("a guest gets a disk only after the initramfs has its rule, and a serial number cannot add to a rule")
+    func writesRules() throws {
+        let tree = try DeviceTree()
+        let rules = GuestDiskRules(root: tree.root)
+        let program = "\(tree.root)/usr/sbin/update-initramfs"
+        #expect(try rules.cover([tree.assigned("1-2")]) == false)
+        try tree.add("\(DeviceTree.card)/nvme/nvme0", to: "class/nvme", ["serial": "S1  "])
+        try tree.write("sys/devices/\(DeviceTree.dongle)/1-2:1.0/bInterfaceClass", "08\n")
+        try tree.write("sys/devices/\(DeviceTree.dongle)/serial", "a\"*\n")
+        try tree.write("usr/sbin/other", "")
+        let devices = try [tree.assigned(), tree.assigned("1-2")]
+
+        symlink("/bin/false", program)
+        #expect(throws: FileFailure.self) { try rules.cover(devices) }
+        unlink(program)
+        symlink("/bin/true", program)
+        let updates = try [rules.cover(devices), rules.cover(devices)]
+
+        let stick = #"ATTRS{idVendor}=="0529", ATTRS{idProduct}=="0001", ATTRS{serial}=="a[!0-9A-Za-z][!0-9A-Za-z]""#
+        #expect(updates == [true, false])
+        #expect(try tree.matches() == [#"KERNEL=="nvme*", ATTRS{serial}=="S1""#, stick])
+    }
+
+    @Test("no rule names the address of a controller if Domain-0 needs one of the same model", arguments: [true, false])
+    func sparesTwin(isNeeded: Bool) throws {
+        let tree = try DeviceTree()
+        try tree.addFunction("0000:00:17.0", code: "010601")
+        try tree.add("0000:00:17.0/0:0:0:0", to: "class/scsi_disk", ["device/wwid": "naa.5"])
+        if isNeeded { try tree.add("\(DeviceTree.card)/block/sdb", to: "class/block", ["holders/dm-0": ""]) }
+
+        _ = try GuestDiskRules(root: tree.root).cover([tree.assigned("0000:00:17.0")])
+
+        var expected = [#"ATTRS{wwid}=="naa.5""#]
+        if !isNeeded { expected.append(#"KERNELS=="0000:00:17.0", ATTRS{vendor}=="0x8086", ATTRS{device}=="0x10d3""#) }
+        #expect(try tree.matches() == expected)
+    }
+
+    @Test("PCI needs Xen's own message about interrupt remapping, once in a boot")
+    func findsInterruptRemapping() throws {
+        let tree = try DeviceTree()
+        let line = "(XEN) Interrupt remapping enabled\n"
+        let logs = ["", "Xen\n(XEN) Interrupt remapping disabled\n", "\(line)(d1) \(line)", "Xen\n\(line)", ""]
+
+        let found = logs.map { log in IOMMU.find(root: tree.root) { log } }
+
+        #expect(found == [.memoryOnly, .memoryOnly, .memoryOnly, .complete, .complete])
+        #expect(try tree.obstacle(iommu: .memoryOnly) == .noInterruptRemapping)
+        #expect(try tree.obstacle(of: "1-2", iommu: .memoryOnly) == nil)
     }
 
     @Test("a second function shares the card, unless ACS is on")

@@ -111,6 +111,19 @@ static inline bool ovm_write_generation_id(const char *_Nonnull name, uint32_t d
     return is_done;
 }
 
+/* Reads the oldest bytes of `xl dmesg`, and returns their number. */
+static inline unsigned ovm_xen_messages(const char *_Nonnull name, uint8_t *_Nonnull bytes, unsigned size) {
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return 0;
+    __typeof__(xc_readconsolering) *read_ring = dlsym(library, "xc_readconsolering");
+    __typeof__(xc_interface_close) *close_interface = dlsym(library, "xc_interface_close");
+    ovm_xenctrl xen = {0};
+    if (!read_ring || !close_interface || !ovm_xenctrl_open(&xen, name)) return 0;
+    if (read_ring(xen.handle, (char *)bytes, &size, 0, 0, NULL) != 0) size = 0;
+    close_interface(xen.handle);
+    return size;
+}
+
 enum { ovm_domains_of_list = 64 };
 
 /* Lists up to `ovm_domains_of_list` domains, from the number `first` on. Returns their count, or a negative number. */

@@ -27,6 +27,8 @@ package enum DeviceRefusal: Hashable, Sendable {
         case .absent: .becauseDeviceAbsent
         case .otherProduct(let product): .becauseDeviceDiffers(product: product.description)
         case .obstacle(.noIOMMU): .becauseDeviceLacksIOMMU
+        case .obstacle(.noInterruptRemapping): .becauseDeviceLacksRemapping
+        case .obstacle(.hasData): .becauseDeviceHasData
         case .obstacle(.usedByDomain0): .becauseDeviceInDomain0
         case .obstacle(.sharedFunction): .becauseDeviceShared
         case .obstacle(.noReset): .becauseDeviceLacksReset

@@ -39,23 +39,27 @@ package struct DeviceAddress: Hashable, Comparable, Sendable, CustomStringConver
     }
 }
 
-/// The vendor and the product of a device, as `lspci -n` and `lsusb` print them: `8086:10d3`.
+/// The vendor and the product of a device, as `lspci -n` and `lsusb` print them: `8086:10d3`. A serial number follows after a slash.
 package struct DeviceProduct: Hashable, Sendable, CustomStringConvertible {
     package let vendor: UInt16
     package let product: UInt16
+    /// Empty if the server knows none. A device chooses this text, so only 128 visible characters of ASCII are kept.
+    package let serial: String
 
-    package init(vendor: UInt16, product: UInt16) {
+    package init(vendor: UInt16, product: UInt16, serial: String = "") {
         self.vendor = vendor
         self.product = product
+        self.serial = String(decoding: serial.utf8.filter { $0 > 0x20 && $0 < 0x7f }.prefix(128), as: UTF8.self)
     }
 
     package init?(_ text: some StringProtocol) {
-        let parts = String(text).split(separator: ":" as Character, omittingEmptySubsequences: false)
+        let halves = String(text).split(separator: "/" as Character, maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = halves[0].split(separator: ":" as Character, omittingEmptySubsequences: false)
         guard parts.count == 2, let vendor = UInt16(parts[0], radix: 16), let product = UInt16(parts[1], radix: 16) else { return nil }
-        self.init(vendor: vendor, product: product)
+        self.init(vendor: vendor, product: product, serial: halves.count == 2 ? String(halves[1]) : "")
     }
 
-    package var description: String { "\(Self.digits(vendor)):\(Self.digits(product))" }
+    package var description: String { "\(Self.digits(vendor)):\(Self.digits(product))\(serial.isEmpty ? "" : "/")\(serial)" }
 
     private static func digits(_ number: UInt16) -> Substring { String(0x10000 + Int(number), radix: 16).dropFirst() }
 }
@@ -63,7 +67,10 @@ package struct DeviceProduct: Hashable, Sendable, CustomStringConvertible {
 /// The reason why a server gives a device to no guest. The use by a guest of the pool is no such reason.
 package enum DeviceObstacle: String, Hashable, Sendable, CaseIterable {
     case noIOMMU = "no-iommu"
+    case noInterruptRemapping = "no-interrupt-remapping"
     case usedByDomain0 = "used-by-domain-0"
+    /// One of its disks is idle, but has data that the server may need.
+    case hasData = "has-data"
     /// Another function of the same card, or behind the same bridge, cannot be isolated from it.
     case sharedFunction = "shared-function"
     /// Linux has no way to reset it between two guests.

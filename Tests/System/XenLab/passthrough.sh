@@ -22,7 +22,7 @@ boots() {
   ./boot.sh wait "$1"
   servers=$1 free_clocks
   ./run-binary.sh --copy-only "$1" "$program"
-  in_dom0 "-$1" "drivers nvme xhci-pci usb-storage sd_mod; ln -sf /disk/bin/ovm /usr/bin/ovm
+  in_dom0 "-$1" "drivers nvme xhci-pci usb-storage sd_mod; mkdir -p /etc/udev/rules.d; ln -sf /disk/bin/ovm /usr/bin/ovm
     cp /host/passthrough/*.service /etc/systemd/system/; until_true $PATIENCE systemctl daemon-reload"
 }
 start_agent() {
@@ -43,6 +43,13 @@ link.connect(sys.argv[1])
 link.sendall(sys.argv[2].encode() + b"\n")
 answer = b""
 while answer.count(b"(qemu)") < 2: answer += link.recv(4096) or sys.exit(1)' "$RUN/1.monitor" "$1"
+}
+# replaces_stick SERIAL: plugs a stick with this serial number into the port of the former one.
+replaces_stick() {
+  monitor "device_del stick"
+  monitor "drive_add 0 file=$RUN/1.stick,format=raw,if=none,id=$1,file.locking=off"
+  monitor "device_add usb-storage,id=stick,port=2,drive=$1,serial=$1"
+  until_true $PATIENCE "pool server devices xen1 | grep /$1"
 }
 # copies NAME nvme|stick: the guest copies a new word from the first block of the disk to the second one.
 copies() {
@@ -75,6 +82,11 @@ if wants refusals; then
       refuses Domain-0 device add own --pci xen1:$address
     done'
   step "other obstacles are named" '[ "$(obstacle 0000:00:1f.2) $(obstacle 0000:00:02.0)" = "shared-function no-reset" ]'
+  step "an idle disk of fstab is not taken" 'in_dom0 "echo /dev/nvme0n1 /mnt ext4 noauto > /etc/fstab"; reports $card has-data
+    refuses "has data" vm start pv; [ "$(driver)" = nvme ]'
+  step "no card without interrupt remapping" 'in_dom0 "rm /etc/fstab; xl dmesg -c >/dev/null; mv /run/xen/ovm-interrupt-remapping /tmp"
+    reports $card no-interrupt-remapping; refuses remapping vm start pv'
+  step "  both obstacles are gone" 'in_dom0 "mv /tmp/ovm-interrupt-remapping /run/xen"; reports $card none'
   step "an open disk is not taken" '
     in_dom0 "sleep 9999 </dev/nvme0n1 >/dev/null 2>&1 & echo \$! > /tmp/reader"
     refuses Domain-0 vm start pv
@@ -87,7 +99,11 @@ if wants pv; then
   step "  no second machine, no suspend" 'refuses card vm start hvm; refuses device vm suspend pv; [ "$(domains hvm 1)" = 0 ]'
   step "  again after a new agent and a reboot" 'in_dom0 "systemctl restart ovm-agent"; until_true $PATIENCE "reachable 1"
     former=$(domain pv); pool vm reboot pv --force; [ "$(domain pv)" -gt "$former" ]; copies pv nvme'
+  step "  the serial number stays, udev has a rule" 'pool server devices xen1 | grep 1b36:0010/nvme
+    in_dom0 "grep serial.==.nvme /etc/udev/rules.d/55-ovm-passthrough.rules"'
   step "  stopped" 'pool vm stop pv --force; in_dom0 "xl pci-assignable-list" | grep $card'
+  step "another stick of the same model is refused" 'replaces_stick other; refuses /other vm start hvm
+    pool device set stick --usb xen1:1-2'
 fi
 
 if wants hvm; then
@@ -108,7 +124,7 @@ if wants lease; then
     pool vm start hvm; pool vm pause hvm; pool vm start pv; copies pv nvme'
   needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
   needs "the guests are protected" 'server=2 reports $card none; server=3 reports 1-2 none
-    until_true $PATIENCE "pool pool set --ha-slots none"
+    until_true $PATIENCE "pool pool set --ha-lease 30s --ha-slots none"
     pool device set card --pci xen2:$card --allow-different-data
     pool device set stick --usb xen3:1-2 --allow-different-data
     until_true $PATIENCE "is_protected pv && is_protected hvm"'

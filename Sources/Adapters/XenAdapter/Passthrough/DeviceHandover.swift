@@ -30,6 +30,11 @@ struct DeviceHandover {
             }
             if device.address.bus == .pci { try requireUnassigned(device) }
         }
+        let hasWaited: Bool
+        do throws(FileFailure) {
+            hasWaited = try GuestDiskRules().cover(devices)
+        } catch { throw XenFailure(what, reason: error.reason) }
+        for device in devices where hasWaited { try check(device) }
         for device in devices {
             if device.address.bus == .pci { try bindToBackend(device) }
             try reset(device)
@@ -37,7 +42,7 @@ struct DeviceHandover {
     }
 
     private func check(_ device: AssignedDevice) throws(XenFailure) {
-        let inventory = DeviceInventory(hasIOMMU: try context.physicalInfo().cap_hvm_directio)
+        let inventory = DeviceInventory(iommu: try IOMMU.read(context))
         let deadline = ContinuousClock.now + Self.closing
         var found = inventory.examine(device.address)
         while found?.obstacle == .usedByDomain0, ContinuousClock.now < deadline {
@@ -51,10 +56,12 @@ struct DeviceHandover {
         let search = "Look for its address (`ovm server devices`)."
         let other = "Choose another device (`ovm server devices`)."
         guard let found else { return "is missing. \(search)" }
-        guard found.product == product else { return "should be the product \(product), but is \(found.product). \(search)" }
+        guard found.product == product else { return "should be \(product), but is \(found.product). \(search)" }
         guard let obstacle = found.obstacle else { return nil }
         switch obstacle {
         case .noIOMMU: return "needs an IOMMU. Switch VT-d or AMD-Vi on in the server's firmware."
+        case .noInterruptRemapping: return "needs interrupt remapping. Switch it on in the server's firmware, and reboot the server."
+        case .hasData: return "has a disk whose data the server may need. Look at it with `lsblk -f` on the server."
         case .usedByDomain0: return "is in use by Domain-0. Find its user with `lsblk`, `ip link` and `ls -l /proc/*/fd` on the server."
         case .sharedFunction: return "cannot be isolated from another PCI function. \(other)"
         case .noReset: return "cannot be reset between two guests. \(other)"

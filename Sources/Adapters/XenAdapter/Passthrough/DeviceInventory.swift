@@ -12,19 +12,20 @@ package struct DeviceInventory {
     ]
 
     private let sysfs: Sysfs
-    private let hasIOMMU: Bool
+    private let iommu: IOMMU
 
-    /// - Parameter root: the folder with `sys`, `proc` and `dev`.
-    package init(hasIOMMU: Bool, root: String = "") {
+    /// - Parameter root: the folder that is used as `/`.
+    package init(iommu: IOMMU, root: String = "") {
         sysfs = Sysfs(root: root)
-        self.hasIOMMU = hasIOMMU
+        self.iommu = iommu
     }
 
     /// Returns the devices, sorted by address. The call blocks while a device is being reset.
     package func read() -> [HostDevice] {
         let used = DeviceUse(sysfs).listed
+        let idle = IdleDisks(sysfs).controllers
         func all(in folder: String) -> [HostDevice] {
-            sysfs.names(in: folder).compactMap { DeviceAddress($0) }.compactMap { device(at: $0, isUsed: used.contains($0)) }
+            sysfs.names(in: folder).compactMap { DeviceAddress($0) }.compactMap { device(at: $0, isUsed: used.contains($0), idle: idle) }
         }
         // Neither bus may push the other one out of the list.
         let devices = Array(all(in: "bus/usb/devices").prefix(HostDevice.limit / 2)) + all(in: "bus/pci/devices")
@@ -34,7 +35,13 @@ package struct DeviceInventory {
     /// Returns one device. Unlike `read`, it also looks for programs that have the device open.
     package func examine(_ address: DeviceAddress) -> HostDevice? {
         let use = DeviceUse(sysfs)
-        return device(at: address, isUsed: use.listed.contains(address) || use.isOpen(address))
+        return device(at: address, isUsed: use.listed.contains(address) || use.isOpen(address), idle: IdleDisks(sysfs).controllers)
+    }
+
+    private func device(at address: DeviceAddress, isUsed: Bool, idle: Set<DeviceAddress>) -> HostDevice? {
+        guard var found = device(at: address, isUsed: isUsed) else { return nil }
+        if found.obstacle == nil, idle.contains(address) { found.obstacle = .hasData }
+        return found
     }
 
     private func device(at address: DeviceAddress, isUsed: Bool) -> HostDevice? {
@@ -42,7 +49,7 @@ package struct DeviceInventory {
         switch address.bus {
         case .usb:
             let isHub = sysfs.hexadecimal("\(node)/bDeviceClass") == 9
-            guard !isHub, let product = readProduct("\(node)/idVendor", "\(node)/idProduct") else { return nil }
+            guard !isHub, let product = readProduct(of: address, "\(node)/idVendor", "\(node)/idProduct") else { return nil }
             let label = sysfs.text("\(node)/product") ?? "USB device"
             var found = HostDevice(address: address, product: product, label: label, obstacle: isUsed ? .usedByDomain0 : nil)
             found.controller = sysfs.chain(to: node).last { $0.bus == .pci }
@@ -50,7 +57,7 @@ package struct DeviceInventory {
             return found
         case .pci:
             guard let code = sysfs.text("\(node)/class")?.dropFirst(2), !Self.platformClasses.contains(where: { code.hasPrefix($0) }),
-                let product = readProduct("\(node)/vendor", "\(node)/device")
+                let product = readProduct(of: address, "\(node)/vendor", "\(node)/device")
             else { return nil }
             let label = Self.classNames[String(code.prefix(4))] ?? Self.classNames[String(code.prefix(2))] ?? "PCI device"
             var found = HostDevice(address: address, product: product, label: label, obstacle: obstacle(of: address, isUsed: isUsed))
@@ -61,13 +68,15 @@ package struct DeviceInventory {
 
     private func obstacle(of function: DeviceAddress, isUsed: Bool) -> DeviceObstacle? {
         if isUsed || sysfs.text("\(function.node)/boot_vga") == "1" { return .usedByDomain0 }
-        if !hasIOMMU { return .noIOMMU }
+        if iommu == .missing { return .noIOMMU }
+        if iommu == .memoryOnly { return .noInterruptRemapping }
         if PCIIsolation(sysfs).isShared(function) { return .sharedFunction }
         return sysfs.has("\(function.node)/reset") ? nil : .noReset
     }
 
-    private func readProduct(_ vendorNode: String, _ productNode: String) -> DeviceProduct? {
+    private func readProduct(of address: DeviceAddress, _ vendorNode: String, _ productNode: String) -> DeviceProduct? {
         guard let vendor = sysfs.hexadecimal(vendorNode), let product = sysfs.hexadecimal(productNode) else { return nil }
-        return DeviceProduct(vendor: UInt16(truncatingIfNeeded: vendor), product: UInt16(truncatingIfNeeded: product))
+        let serial = SerialNumbers(sysfs).serial(of: address)
+        return DeviceProduct(vendor: UInt16(truncatingIfNeeded: vendor), product: UInt16(truncatingIfNeeded: product), serial: serial)
     }
 }

@@ -75,7 +75,7 @@ struct DeviceUse {
     }
 
     /// An NVMe disk that can have several paths is not below its controllers.
-    private func controllers(of node: String) -> [DeviceAddress] {
+    func controllers(of node: String) -> [DeviceAddress] {
         let parts = sysfs.target(of: node)
         guard let subsystem = parts.drop(while: { $0 != "nvme-subsystem" }).dropFirst().first else {
             return parts.compactMap { DeviceAddress($0) }

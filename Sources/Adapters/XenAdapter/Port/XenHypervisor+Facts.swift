@@ -22,7 +22,7 @@ extension XenHypervisor {
     }
 
     func readDevices(_ context: XenContext) throws(XenFailure) -> [HostDevice] {
-        let devices = DeviceInventory(hasIOMMU: try context.physicalInfo().cap_hvm_directio).read()
+        let devices = DeviceInventory(iommu: try IOMMU.read(context)).read()
         memory.withLock {
             $0.devices = devices
             $0.devicesReadAt = ContinuousClock.now

@@ -39,7 +39,7 @@ package struct DeviceLocationDocument: APIObject {
             Field("server", .serverName, "The server's name."),
             Field("bus", .words(DeviceBus.allCases.map(\.rawValue)), "The kind of the device."),
             Field("address", .deviceAddress, "The PCI address, or the USB port."),
-            Field("product", "The vendor and the product that each start expects."),
+            Field("product", "The vendor, the product and any serial number that each start expects."),
             Field("status", .words(["in-use", "free", "unavailable", "unknown"]), "`unknown` is for a silent server."),
             Field("blockedReason", "A sentence about why no guest can get it. Absent if one can."),
             Field("vm", .machineName, "The machine that uses it. Absent if the reader sees none."),
@@ -86,7 +86,7 @@ package struct ServerDeviceDocument: APIObject {
         [
             Field("bus", .words(DeviceBus.allCases.map(\.rawValue)), "The kind of the device."),
             Field("address", .deviceAddress, "The PCI address, or the USB port."),
-            Field("product", "The vendor and the product, in hexadecimal."),
+            Field("product", "The vendor and the product, in hexadecimal. A serial number follows after a slash."),
             Field("label", "Its class, or the name that the device gives itself."),
             Field("blockedCode", .words(DeviceObstacle.allCases.map(\.rawValue)), "The same as `blockedReason`, for programs."),
             Field("blockedReason", "A sentence about why no guest can get it. Absent if one can."),

@@ -17,10 +17,12 @@ enum PassthroughWords {
         create`)], or to grant it to the machine's group[ (`ovm device set`)].
         """,
         .becauseDeviceAbsent: "the server reports no device at that address",
-        .becauseDeviceDiffers: "another product ({product}) is at its address now",
+        .becauseDeviceDiffers: "another device ({product}) is at its address now",
         .becauseDeviceElsewhere: "the device has no address on this server",
+        .becauseDeviceHasData: "a disk of the device has data that the server may need",
         .becauseDeviceInDomain0: "Domain-0 uses the device",
         .becauseDeviceLacksIOMMU: "Xen has no IOMMU on this server",
+        .becauseDeviceLacksRemapping: "Xen has not reported interrupt remapping on this server",
         .becauseDeviceLacksReset: "the device cannot be reset between two guests",
         .becauseDeviceNeedsMemory: "an hvm machine with a PCI device must have all of its maximum memory",
         .becauseDeviceNeedsRoot: "the device model would have to run as root",

@@ -58,7 +58,7 @@ struct PassthroughCommands: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Give a device a name that machines can ask for.",
             discussion: """
-                The pool notes the vendor and the product at each address, and checks them before each start. A machine is protected only \
+                The pool notes the product and serial number at each address, and checks them at each start. A machine is protected only \
                 if two servers have its devices. Only hvm machines can use a USB device, so that needs --allow-root.
 
                 Each start can choose another server. So the pool refuses one name for two disks: the guest would find old data.
@@ -117,7 +117,7 @@ struct PassthroughCommands: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set", abstract: "Change the addresses or the groups of a device.",
             discussion: """
-                An address replaces the former one of its server. Name the same address again to accept another product there. The pool \
+                An address replaces the former one of its server. Name the same address again to accept another device there. The pool \
                 refuses a change that would take the device from a running machine.
 
                   ovm device set dongle --usb beta:1-4 --remove-server alpha
