@@ -3,7 +3,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all check format generate pictures deps pages build package simulate chaos bench instructions clean
-.PHONY: bench-peers bench-xen pages-if-possible program release test-program test-tools
+.PHONY: bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 # Builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
@@ -99,15 +99,20 @@ clean: ## Delete everything that was built
 pages-if-possible:
 	@$(MAKE) --no-print-directory pages || echo "The libraries of the web UI cannot be fetched, so the program has none. Try again later: make pages"
 
-program:
+# The commit for `ovm --version`. The header changes only with the commit, because each change links the program again.
+commit-header:
+	@line="#define OVM_COMMIT \"$$(git describe --always --dirty --abbrev=12 --exclude='*' 2>/dev/null || echo unknown)\""; \
+	  cd Sources/C/CCommitText; grep -qsxF "$$line" commit.h || { echo "$$line" >commit.h; touch commit.c; }
+
+program: commit-header
 	swift build --product ovm $(OPTIONS)
 
 # The program contains Swift's libraries, so it runs without Swift.
-release: deps pages-if-possible
+release: deps pages-if-possible commit-header
 	OVM_STATIC=1 swift build -c release --product ovm $(OPTIONS)
 
 # `--build-tests` would also compile the C++ sources of protoc, which nothing here uses.
-test-program: deps
+test-program: deps commit-header
 	swift build --product ovmPackageTests $(OPTIONS)
 
 test-tools: deps pages

@@ -119,6 +119,8 @@ let adapters: [Target] = [
     module("EventLoops", layer: "Adapters", mayImport: ["NIOCore"]),
     .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
     .systemLibrary(name: "CLinuxClock", path: "Sources/C/CLinuxClock"),
+    .systemLibrary(name: "CCommit", path: "Sources/C/CCommit"),
+    .target(name: "CCommitText", path: "Sources/C/CCommitText", publicHeadersPath: "."),
     .target(name: "CPages", path: "Sources/C/CPages"),
     module("SystemBasics", layer: "Adapters", mayImport: ["CLinuxFiles"]),
     module("WebPages", layer: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
@@ -296,7 +298,7 @@ let executables: [Target] = [
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
-            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption",
+            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
@@ -425,7 +427,7 @@ let chosenTests = testTargets.filter { Context.environment["OVM_TESTS"]?.split(s
 
 let package = Package(
     name: "ovm",
-    products: [.executable(name: "ovm", targets: ["ovm"])],
+    products: [.executable(name: "ovm", targets: ["ovm", "CCommitText"])],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
