@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Real agents are evacuated and rebooted")
 struct MaintenanceTests {
-    @Test("an evacuation, its return and a rolling reboot keep a machine running, and no write fails")
+    @Test("an evacuation, its return and an update with a rolling reboot keep a machine running, and no write fails")
     func rebootsUnderLoad() throws {
         let pool = try KilledPool(servers: 3, hasHolders: true)
         func ovm(_ arguments: String...) throws -> ProgramScene.Outcome {
@@ -22,7 +22,11 @@ struct MaintenanceTests {
         #expect(try machine().server != home && evacuated.errors.contains("mover to"), "\(evacuated.output)\(evacuated.errors)")
         #expect(try ovm("server", "maintenance", "off", home, "--return").status == 0 && machine().server == home)
 
-        for server in pool.file.servers { try Data().write(to: URL(filePath: "\(pool.directory(server.name))/reboot-required")) }
+        for server in pool.file.servers { try Data("xen 2 1\n".utf8).write(to: URL(filePath: "\(pool.directory(server.name))/updates")) }
+        let unconfirmed = try ovm("pool", "update", "--shut-down")
+        #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("xen 1 -> 2"), "\(unconfirmed.errors)")
+        let updated = try ovm("pool", "update", "--no-reboot", "--yes")
+        #expect(updated.status == 0, "\(updated.errors)")
         try pool.scene.eventually("the need for reboots") { try ovm("server", "ls").output.ranges(of: "needed (packages)").count == 3 }
         #expect(try ovm("pool", "reboot", "--shut-down").status == 1)
         let reboot = try pool.scene.launch(["pool", "reboot", "--if-needed", "--shut-down", "--yes", "--pool", "\(pool.folder)/pool.json"])

@@ -39,7 +39,7 @@ struct AuthorisationTests {
         [
             .maintenance(server: PoolScene.two, isOn: true), .declareDead(server: PoolScene.two, session: SessionNumber(1)),
             .maintain(.evacuate(.numbered(PoolScene.two))), .maintain(.bringBack(.numbered(PoolScene.two))),
-            .maintain(.rebootPool(PoolReboot())),
+            .maintain(.rebootPool(PoolReboot())), .maintain(.checkUpdates([])), .maintain(.updatePool(PoolUpdate(check: TaskID(1)))),
             .removeServer(PoolScene.two), .createRule(try PoolScene.rule(tags: ["a"])),
             .machine(.numbered(machine), .assign(owner: .named("ulla"), group: nil)),
             .addRepository(try StorageScene.repository("main")), .repository(.numbered(RepositoryID(99)), .remove),

@@ -127,4 +127,44 @@ struct MaintenanceTests {
         #expect(pool.scene.state.nextAction(of: try pool.job) == .endStage)
         expectRefused(pool.scene.apply(.maintenance(server: PoolScene.three, isOn: false)), .maintenanceRefused)
     }
+
+    @Test("an update installs the list of the newest check, and a late report does not change that list")
+    func installsWhatWasListed() throws {
+        var pool = try Pool(memories: [])
+        let shown = try #require(PackageUpdate(name: "xen", version: "2", installedVersion: "1"))
+        let later = try #require(PackageUpdate(name: "xen", version: "3", installedVersion: "1"))
+        let former = try pool.scene.task(pool.scene.apply(.maintain(.checkUpdates([.numbered(PoolScene.three)]))))
+        pool.report(.updateEnded(former, .listed([later])), of: PoolScene.three)
+        let check = try pool.scene.task(pool.scene.apply(.maintain(.checkUpdates([.numbered(PoolScene.two)]))))
+        pool.report(.updateEnded(check, .listed([shown])))
+        pool.report(.updateEnded(check, .listed([later])))
+
+        expectRefused(pool.scene.apply(.maintain(.updatePool(PoolUpdate(check: former)))), .maintenanceRefused)
+        let task = try pool.scene.task(pool.scene.apply(.maintain(.updatePool(PoolUpdate(check: check)))))
+        try pool.advance(next: PoolScene.two)
+        expectRefused(pool.scene.apply(.maintain(.checkUpdates([]))), .maintenanceRefused)
+        expectRefused(pool.scene.apply(.maintain(.rebootPool(PoolReboot()))), .maintenanceRefused)
+
+        #expect(pool.scene.state.updateOrder(for: PoolScene.two) == .install(task, [shown]))
+        #expect(pool.scene.state.updateOrder(for: PoolScene.three) == nil)
+        pool.scene.apply(.cancelTask(task))
+        #expect(pool.scene.state.updateOrder(for: PoolScene.two) == nil && pool.scene.state.updateCheck == nil)
+    }
+
+    @Test("a check that fails on one server leaves no list")
+    func discardsFailedCheck() throws {
+        var pool = try Pool(memories: [])
+        let check = try pool.scene.task(pool.scene.apply(.maintain(.checkUpdates([]))))
+
+        pool.report(.updateEnded(check, .listed([])))
+        pool.report(.updateEnded(check, .failed(.foreign("No."))), of: PoolScene.three)
+
+        #expect(pool.scene.state.tasks[check]?.state == .failed && pool.scene.state.updateCheck == nil)
+    }
+
+    @Test("no option, path or pattern passes as a package", arguments: ["", "-o", "./a.deb", "a/b", "a*", "~i", "a b", "a\nb", "ä"])
+    func checksPackages(text: String) {
+        #expect(PackageUpdate(name: text, version: "1", installedVersion: nil) == nil)
+        #expect(PackageUpdate(name: "xen", version: text, installedVersion: nil) == nil)
+    }
 }

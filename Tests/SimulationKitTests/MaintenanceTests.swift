@@ -35,6 +35,7 @@ extension PoolSimulation {
         return try #require(state.tasks[task])
     }
 
+    fileprivate func checkForUpdates() throws -> TaskID { try ended(try begin(.checkUpdates([]))).id }
     fileprivate func host(_ number: UInt64) throws -> SimulatedServer { try #require(servers[ServerID(number)]) }
     fileprivate func count(on server: UInt64) -> Int { state.machines(on: ServerID(server)).count }
     fileprivate var isAllRunning: Bool { state.machinesInOrder.allSatisfy { $0.status == .running } }
@@ -232,5 +233,50 @@ struct MaintenanceTests {
         scene.step(server, .power(.rebootFailed(cause: "No.")))
 
         #expect(try scene.ended(task).cause.includes(.serverDidNotReboot))
+    }
+
+    @Test("an update restarts one agent after the other, and reboots only the server that needs it")
+    func updatesPool() throws {
+        let scene = try PoolSimulation.loaded(["a"])
+        for server in scene.serversInOrder where server.id != ServerID(2) { server.packages.rebootReasons = [] }
+        let master = try scene.theMaster()
+
+        let id = try scene.begin(.updatePool(PoolUpdate(check: try scene.checkForUpdates())))
+        scene.expect(within: 60_000) { _ in !master.packages.installations.isEmpty }
+        let isMasterLast = scene.serversInOrder.allSatisfy { $0.packages.installations == [id] && ($0.isRunning || $0 === master) }
+        let task = try scene.ended(id)
+
+        #expect(isMasterLast)
+        #expect(task.state == .done && scene.report.counts.powerCuts == 1, "\(task.cause.description)")
+        #expect(scene.count(on: 2) == 1 && scene.isAllRunning)
+        #expect(!scene.state.activeServers.contains { $0.maintenance != ServerMaintenance() })
+    }
+
+    @Test("a pool that needs each vote is updated without a reboot", arguments: [1, 2])
+    func updatesSmallPool(servers: Int) throws {
+        let scene = PoolSimulation.scene(servers: servers)
+
+        let task = try scene.ended(try scene.begin(.updatePool(PoolUpdate(check: try scene.checkForUpdates(), mayReboot: false))))
+
+        #expect(task.state == .done && task.cause["servers"] != nil && scene.report.counts.powerCuts == 0)
+        #expect(scene.serversInOrder.allSatisfy { $0.packages.installations == [task.id] })
+    }
+
+    @Test("an update stops if apt fails, or if the new agent does not start", arguments: [true, false])
+    func stopsUpdate(isAptBroken: Bool) throws {
+        let scene = PoolSimulation.scene(servers: 3)
+        let master = try scene.theMaster()
+        let first = try #require(scene.serversInOrder.first { $0 !== master })
+        first.packages.isBroken = isAptBroken
+
+        let id = try scene.begin(.updatePool(PoolUpdate(check: try scene.checkForUpdates(), timeoutSeconds: 20)))
+        if !isAptBroken {
+            scene.expect(within: 15_000) { _ in !first.isRunning }
+            first.hasHalted = true
+        }
+        let task = try scene.ended(id)
+
+        #expect(task.state == .failed && task.cause.includes(isAptBroken ? .packageManagerFailed : .waitedInVain))
+        #expect(scene.serversInOrder.allSatisfy { $0 === first || $0.packages.installations.isEmpty })
     }
 }

@@ -8,6 +8,7 @@ import WireFormat
 struct MaintenanceRoundTripTests {
     private static let server = ServerID(1)
     private static let machine = VirtualMachineID(1)
+    private static let packages = ["1:1.0", nil].compactMap { PackageUpdate(name: "g++", version: "1:2.0~b1", installedVersion: $0) }
 
     @Test("each command")
     func roundTripsCommands() throws {
@@ -16,10 +17,14 @@ struct MaintenanceRoundTripTests {
         let reports: [PowerReport] = [
             .goingDown(mayMigrate: true), .goingDown(mayMigrate: false), .rebootFailed(cause: .foreign("No.")), .rebootReasons([]),
             .rebootReasons(RebootReason.allCases),
+            .updateEnded(task, .listed([])), .updateEnded(task, .listed(Self.packages)), .updateEnded(task, .installed),
+            .updateEnded(task, .failed(.foreign("No."))),
         ]
         let commands: [MaintenanceCommand] = [
             .evacuate(.numbered(Self.server)), .bringBack(.numbered(Self.server)), .rebootPool(wish), .advance(task, step: 0, next: nil),
             .advance(task, step: 3, next: Self.server), .giveUp(task, step: 2, cause: .noOtherServer),
+            .checkUpdates([]), .checkUpdates([.numbered(Self.server)]),
+            .updatePool(PoolUpdate(check: task, mayReboot: true, mayShutDown: true, timeoutSeconds: 30)),
         ]
 
         for command in commands + reports.map({ .report(Self.server, session, $0) }) {
@@ -46,7 +51,10 @@ struct MaintenanceRoundTripTests {
         reboot.formerBoot = WireSamples.uuid
         reboot.formerFacts = WireSamples.facts
         job.reboot = reboot
+        job.update = RollingUpdate(remaining: [Self.server], mayReboot: true)
+        job.update?.done = [ServerID(2)]
         var maintenance = ServerMaintenance()
+        maintenance.updates = UpdateList(check: TaskID(8), packages: Self.packages)
         (maintenance.evacuated, maintenance.rebootReasons) = ([Self.machine], [.kernel])
         (maintenance.isShuttingDown, maintenance.isRebootOrdered) = (true, true)
         var parts = try WireRoundTripTests.busyState().parts

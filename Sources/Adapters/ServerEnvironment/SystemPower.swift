@@ -3,9 +3,10 @@ import Glibc
 package import PoolModel
 import SystemBasics
 
-/// The reboot and the shutdown of this server, through systemd.
+/// The updates, the reboot and the shutdown of this server, through systemd.
 package struct SystemPower: PowerPort {
     private let threads = CallThreads(name: "ovm.power", most: 2, mostWaiting: 0)
+    private let packages = PackageManager()
 
     package init() {}
 
@@ -18,6 +19,14 @@ package struct SystemPower: PowerPort {
         }
         guard let end = await systemctl("reboot", timeout: .seconds(60)) else { return "`systemctl reboot` did not start, or did not end." }
         return end.status == 0 ? nil : "`systemctl reboot` ended with status \(end.status). \(end.errors.withoutOuterSpaces)"
+    }
+
+    package func update(_ order: UpdateOrder) async -> UpdateOutcome? {
+        // An agent that somebody has started by hand may be a demonstration on a workstation.
+        guard ServiceManager.isPresent else {
+            return .failed(.foreign("The agent does not run as a service of systemd. Start it with `systemctl enable --now ovm-agent`."))
+        }
+        return await packages.update(order)
     }
 
     /// Whether systemd stops the agent because the whole server goes down.

@@ -14,6 +14,8 @@ extension WireMaintain {
                 $0.mayShutDown = wish.mayShutDown
                 $0.timeoutSeconds = Int64(wish.timeoutSeconds)
             }
+        case .checkUpdates(let servers): checkUpdates = .with { $0.servers = servers.map { WireField.text($0) } }
+        case .updatePool(let wish): updatePool = WirePoolUpdate(wish)
         case .balance(let moves): balance = .with { $0.moves = moves.map(WirePlannedMove.init) }
         case .advance(let task, let step, let next):
             advance = .with {
@@ -31,6 +33,7 @@ extension WireMaintain {
             (report.server, report.session) = (server.number, session.number)
             switch word {
             case .goingDown(let mayMigrate): report.goingDown = mayMigrate
+            case .updateEnded(let task, let outcome): report.updateEnded = WireUpdateEnded(task, outcome)
             case .rebootFailed(let cause): report.rebootFailed = WireMessage(cause)
             case .rebootReasons(let reasons): report.rebootReasons = .with { $0.words = reasons.map(\.rawValue) }
             }
@@ -48,6 +51,10 @@ extension WireMaintain {
                     servers: try wire.servers.converted(WireField.member), isOnlyIfNeeded: wire.isOnlyIfNeeded,
                     mayShutDown: wire.mayShutDown,
                     timeoutSeconds: try WireField.amount(wire.timeoutSeconds, "reboot_pool.timeout_seconds")))
+        case .checkUpdates(let wire):
+            guard wire.servers.count <= PoolLimits.servers else { throw .outOfRange("check_updates.servers") }
+            return .checkUpdates(try wire.servers.converted(WireField.member))
+        case .updatePool(let wire): return .updatePool(try wire.model())
         case .balance(let wire): return .balance(wire.moves.map(\.model))
         case .advance(let wire):
             return .advance(TaskID(wire.task), step: try WireField.amount(wire.step, "job.step"), next: optionalServer(wire.next))
@@ -76,6 +83,7 @@ extension WirePowerReport {
         case .goingDown(let mayMigrate): return .goingDown(mayMigrate: mayMigrate)
         case .rebootFailed(let cause): return .rebootFailed(cause: try cause.model())
         case .rebootReasons(let wire): return .rebootReasons(try reasons(wire.words))
+        case .updateEnded(let wire): return .updateEnded(TaskID(wire.task), try wire.model())
         case nil: throw .unknown("power_report.word")
         }
     }
@@ -87,6 +95,9 @@ extension WireServerMaintenance {
         evacuated = maintenance.evacuated.map(\.number)
         (isShuttingDown, isRebootOrdered) = (maintenance.isShuttingDown, maintenance.isRebootOrdered)
         rebootReasons = maintenance.rebootReasons.map(\.rawValue)
+        guard let list = maintenance.updates else { return }
+        updates.check = list.check.number
+        updates.waiting = WirePackageUpdates(list.packages)
     }
 
     func model() throws(WireError) -> ServerMaintenance {
@@ -94,6 +105,7 @@ extension WireServerMaintenance {
         maintenance.evacuated = evacuated.map(VirtualMachineID.init)
         (maintenance.isShuttingDown, maintenance.isRebootOrdered) = (isShuttingDown, isRebootOrdered)
         maintenance.rebootReasons = try reasons(rebootReasons)
+        if hasUpdates { maintenance.updates = UpdateList(check: TaskID(updates.check), packages: try updates.waiting.model()) }
         return maintenance
     }
 }
@@ -114,6 +126,7 @@ extension WireMaintenanceJob {
         failed = job.failed.map(\.number)
         toStop = job.toStop.map(\.number)
         failure = WireMessage(job.failure)
+        if let known = job.update { update = WireRollingUpdate(known) }
         guard let known = job.reboot else { return }
         (reboot.remaining, reboot.done) = (known.remaining.map(\.number), known.done.map(\.number))
         (reboot.mayShutDown, reboot.wasInMaintenance) = (known.mayShutDown, known.wasInMaintenance)
@@ -134,6 +147,7 @@ extension WireMaintenanceJob {
         job.failed = failed.map(VirtualMachineID.init)
         job.toStop = toStop.map(VirtualMachineID.init)
         job.failure = try failure.model()
+        if hasUpdate { job.update = try update.model() }
         guard hasReboot else { return job }
         var known = RollingReboot(
             remaining: try WireField.servers(reboot.remaining, "job.remaining"), mayShutDown: reboot.mayShutDown,

@@ -197,6 +197,9 @@ package enum AgentEffect: Sendable {
     case mastershipChanged(MastershipStatus)
     /// Begin an orderly reboot of this server. Give `.power(.rebootFailed)` if that fails.
     case rebootServer
+    /// Give this order to the package manager, and answer with `.power(.updateAnswered)`. After an installation, give
+    /// `.power(.rebootReasonsRead)` first.
+    indirect case updateServer(UpdateOrder)
     /// Send GOODBYE to all peers. A connection that closes after that is no sign of a crash.
     case goodbye
     /// A message for the agent's log.

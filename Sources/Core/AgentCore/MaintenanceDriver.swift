@@ -28,7 +28,7 @@ struct MaintenanceDriver: Sendable {
         let former = idle
         idle = [:]
         return state.maintenanceJobs.compactMap { job in
-            let next = job.stage == .choosing ? job.reboot?.remaining.first { $0 != followers.master } ?? followers.master : nil
+            let next = Self.nextServer(of: job, master: followers.master)
             let action = Self.action(of: job, next: next, state, followers)
             guard action != .work else { return nil }
             let since = former[job.task].flatMap { $0.step == job.step ? $0.since : nil } ?? now
@@ -42,10 +42,28 @@ struct MaintenanceDriver: Sendable {
         }
     }
 
+    /// The server whose turn can begin. The master comes last. Nil during a turn.
+    private static func nextServer(of job: MaintenanceJob, master: ServerID) -> ServerID? {
+        guard job.server == nil, let reboot = job.reboot else { return nil }
+        let remaining = job.update?.remaining ?? reboot.remaining
+        return remaining.first { $0 != master } ?? remaining.first
+    }
+
     /// Adds the conditions that the log does not show.
     private static func action(of job: MaintenanceJob, next: ServerID?, _ state: PoolState, _ followers: Followers) -> JobAction {
         let action = state.nextAction(of: job)
         guard action == .endStage, job.stage.needsMaster, let server = next ?? job.server, let reboot = job.reboot else { return action }
+        if job.stage == .installing {
+            let name = state.servers[server]?.name
+            guard job.server == nil else {
+                if followers.isFollowing(server) { return action }
+                return .wait(.logBehindAfterUpdate(server: name), limit: .seconds(reboot.timeoutSeconds))
+            }
+            // One or two voters can never do without one of them. Such a pool waits for the restart of the agent.
+            let obstacle = state.majorityObstacle(without: server, voters: followers.voters, isFollowing: followers.isFollowing)
+            guard followers.voters.count > 2, obstacle != nil else { return action }
+            return .wait(.updateLosesMajority(server: name), limit: majorityLimit)
+        }
         guard job.stage == .rebooting else {
             let obstacle = state.majorityObstacle(without: server, voters: followers.voters, isFollowing: followers.isFollowing)
             return obstacle.map { .wait($0, limit: majorityLimit) } ?? action

@@ -2,13 +2,15 @@ package import PoolModel
 import PoolStateMachine
 import RaftCore
 
-/// An input about the shutdown or the reboot of this server.
+/// An input about the shutdown, the reboot or the updates of this server.
 package enum PowerInput: Hashable, Sendable {
     /// The server is shutting down. The agent has it evacuated, and then stops as after `.stop`.
     case serverGoesDown
     /// The answer to `.rebootServer`, if the server does not reboot.
     case rebootFailed(cause: String)
     case rebootReasonsRead([RebootReason])
+    /// The answer to `.updateServer`. Nil while the package manager works.
+    indirect case updateAnswered(TaskID, UpdateOutcome?)
 }
 
 /// Follows the shutdown and the ordered reboot of this server.
@@ -36,10 +38,12 @@ package struct PowerKeeper: Sendable {
     private var reasons: [RebootReason]?
     private var shutdownBegan: MonotonicInstant?
     private var reboot: Reboot?
+    fileprivate var updates = UpdateKeeper()
 
     mutating func take(_ input: PowerInput, at now: MonotonicInstant) {
         switch input {
         case .serverGoesDown: shutdownBegan = shutdownBegan ?? now
+        case .updateAnswered(let task, let outcome): updates.take(outcome, of: task)
         case .rebootFailed(let cause): reboot = .failed(.foreign(cause))
         case .rebootReasonsRead(let found): reasons = RebootReason.allCases.filter(found.contains)
         }
@@ -53,7 +57,9 @@ package struct PowerKeeper: Sendable {
             return !server.maintenance.isShuttingDown || isLate ? .goingDown(mayMigrate: mayMigrate) : nil
         }
         if case .failed(let cause)? = reboot, server.maintenance.isRebootOrdered { return .rebootFailed(cause: cause) }
-        return reasons.flatMap { $0 == server.maintenance.rebootReasons ? nil : .rebootReasons($0) }
+        // The reasons come first, because they decide after an update whether this server reboots.
+        if let reasons, reasons != server.maintenance.rebootReasons { return .rebootReasons(reasons) }
+        return updates.report(for: state.updateOrder(for: server.id))
     }
 
     /// - Parameters:
@@ -91,6 +97,9 @@ extension Agent {
 
     mutating func keepPower(_ effects: inout [AgentEffect]) {
         guard stopping == nil else { return }
+        if let order = state.updateOrder(for: identity.server), serverInSession != nil, power.updates.asks(order, at: now.monotonic) {
+            effects.append(.updateServer(order))
+        }
         let lastLed = raft.status.leader == nil ? isolation.lastLed : now.monotonic
         switch power.action(
             for: serverInSession, state, isLeading: raft.status.role == .leader, lastLed: lastLed, evacuation: settings.evacuationTime,

@@ -6,6 +6,10 @@ package enum MaintenanceCommand: Hashable, Sendable {
     case bringBack(MemberReference)
     /// Begins a task that reboots one server after the other.
     case rebootPool(PoolReboot)
+    /// Begins a task that lists the waiting updates of these servers, at most 64. An empty list means all servers.
+    case checkUpdates([MemberReference])
+    /// Begins a task that installs updates on one server after the other, and continues as a rolling reboot.
+    case updatePool(PoolUpdate)
     /// Begins a task that carries out the plan of a balance: at most five migrations, one after the other. No moves begin no task.
     case balance([PlannedMove])
     /// The master lets a job take its next step. Void unless the job has taken exactly `step` steps.
@@ -18,7 +22,7 @@ package enum MaintenanceCommand: Hashable, Sendable {
     case report(ServerID, SessionNumber, PowerReport)
 }
 
-/// A server's report about its shutdown or its reboot.
+/// A server's report about its shutdown, its reboot or its updates.
 package enum PowerReport: Hashable, Sendable {
     /// The server is shutting down. No machine arrives there until its next session. `mayMigrate` is false when its time is up.
     case goingDown(mayMigrate: Bool)
@@ -26,6 +30,7 @@ package enum PowerReport: Hashable, Sendable {
     case rebootFailed(cause: Message)
     /// In the order of their declaration. Empty if the server needs no reboot.
     case rebootReasons([RebootReason])
+    case updateEnded(TaskID, UpdateOutcome)
 }
 
 /// The reason why a server needs a reboot. The words are stable.
@@ -71,6 +76,8 @@ package struct ServerMaintenance: Hashable, Sendable {
     /// Whether the server must reboot. Its next session clears this, so one order causes at most one reboot.
     package var isRebootOrdered = false
     package var rebootReasons: [RebootReason] = []
+    /// The next check, and the end of an update, clear this on all servers.
+    package var updates: UpdateList?
 
     package init() {}
 
@@ -109,9 +116,13 @@ package struct MaintenanceJob: Hashable, Sendable {
         case rebooting
         /// The machines in `planned` migrate.
         case moving
+        /// The servers list their updates, all at once.
+        case checking
+        /// The server installs its updates, or is not healthy yet. Without a server, the job waits until the master names the next one.
+        case installing
 
         /// Whether the end of the stage needs facts that only the master has: who votes, and who has the log.
-        package var needsMaster: Bool { self == .choosing || self == .emptied || self == .rebooting }
+        package var needsMaster: Bool { self == .choosing || self == .emptied || self == .rebooting || self == .installing }
     }
 
     /// The task of one machine, which the job has begun.
@@ -145,8 +156,10 @@ package struct MaintenanceJob: Hashable, Sendable {
     package var failure = Message.empty
     /// The machines that are shut down and started again.
     package var toStop: [VirtualMachineID] = []
-    /// Nil unless the job is a rolling reboot.
+    /// Nil unless the job is a rolling reboot or an update.
     package var reboot: RollingReboot?
+    /// Nil except in the stages `checking` and `installing`.
+    package var update: RollingUpdate?
 
     package init(task: TaskID, kind: PoolTaskKind, atOnce: Int, stage: Stage, server: ServerID?) {
         self.task = task

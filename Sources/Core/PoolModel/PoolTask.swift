@@ -45,6 +45,8 @@ package enum PoolTaskKind: String, Hashable, Sendable, CaseIterable {
     /// Empties a server that is shutting down.
     case shutDownServer = "shut-down-server"
     case rebootPool = "reboot-pool"
+    case checkUpdates = "check-updates"
+    case updatePool = "update-pool"
     case balance
 }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CCommit
 import OpenSSLTransport
 
 /// The `ovm` program: agent, pool commands and client.
@@ -14,7 +15,7 @@ struct OVM: AsyncParsableCommand {
 
             `ovm manual` also describes the commands for the services of a server, such as `ovm agent`.
             """,
-        version: ProgramVersion.text,
+        version: ProgramVersion.withCommit,
         subcommands: [
             PoolCommand.self, ServerCommand.self, VirtualMachineCommand.self, StorageCommand.self, DiskCommand.self, ISOCommand.self,
             TemplateCommand.self, NetworkCommands.self, PassthroughCommands.self,
@@ -35,6 +36,8 @@ struct OVM: AsyncParsableCommand {
 /// The program's version, which `--version` prints and agents announce.
 enum ProgramVersion {
     static let text = "0.1.0"
+    /// For example `0.1.0 (commit 0123456789ab)`. Scripts take the first word.
+    static let withCommit = "\(text) (commit \(String(cString: ovm_commit())))"
     /// The date of the version, for the manual page.
     static let date = "2026-11-27"
 }
@@ -46,7 +49,7 @@ struct PoolCommand: AsyncParsableCommand {
         subcommands: [
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolRestoreCommand.self, PoolTokenCommand.self,
             PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolSecretsCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
-            PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
+            PoolUpdateCommand.self, PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
             PoolCapacityCommand.self, PoolBalanceCommand.self, PoolRehearseCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])

@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// Reboots this server, and knows whether it needs a reboot.
+/// Updates and reboots this server, and knows whether it needs a reboot.
 package protocol PowerPort: Sendable {
     func rebootReasons() async -> [RebootReason]
 
@@ -8,4 +8,9 @@ package protocol PowerPort: Sendable {
     ///
     /// - Returns: nil if the reboot has begun. Otherwise the cause, in whole sentences.
     func reboot() async -> String?
+
+    /// Begins the order, unless this run of the agent or a former one has begun it. The work outlives the agent.
+    ///
+    /// - Returns: nil until the work has ended. The call does not wait for that.
+    func update(_ order: UpdateOrder) async -> UpdateOutcome?
 }

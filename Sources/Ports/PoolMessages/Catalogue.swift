@@ -11,7 +11,7 @@ package enum Catalogue {
             AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MaintenanceWords.all, MigrationWords.all,
             PlacementWords.all, PoolWords.all,
             ProtectionWords.all, RestoreWords.all, NetworkWords.all, AddressWords.all, RuleWords.all,
-            ServerWords.all, SnapshotWords.all, SourceWords.all, StorageWords.all, WarningWords.all,
+            ServerWords.all, SnapshotWords.all, SourceWords.all, StorageWords.all, UpdateWords.all, WarningWords.all,
         ].joined().map { ($0.key.code, $0.value) })
 
     static let templates = texts.mapValues(Template.init)

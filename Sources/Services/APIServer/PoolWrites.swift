@@ -345,6 +345,7 @@ extension PoolCommand {
         let references: [MemberReference] =
             switch self {
             case .server(let server, _), .maintain(.evacuate(let server)), .maintain(.bringBack(let server)): [server]
+            case .maintain(.checkUpdates(let servers)): servers
             case .createMachine(let definition): definition.preferredServers
             case .machine(_, .change(let change)): change.preferredServers ?? []
             case .machine(_, .migrate(let wish)): wish.target.map { [$0] } ?? []

@@ -202,6 +202,7 @@ package actor AgentLoop {
             case .applied(let index): for watcher in watchers.values { watcher.yield(index) }
             case .mastershipChanged(let status): logMastership(status)
             case .rebootServer: callQueue.yield(.rebootServer)
+            case .updateServer(let order): callQueue.yield(.updateServer(order))
             case .goodbye: ports.peers.goodbye()
             case .notice(let level, let message): logNotice(level, message.words)
             case .halt(let message): finish(.halted(message.words))

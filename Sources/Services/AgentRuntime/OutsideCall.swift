@@ -19,6 +19,7 @@ enum OutsideCall: Sendable {
     case makeAuthority
     case useAuthority(PoolAuthority)
     case rebootServer
+    case updateServer(UpdateOrder)
 
     /// - Parameter tell: receives inputs before the result.
     /// - Returns: the result as an input; nil if there is none.
@@ -52,6 +53,13 @@ enum OutsideCall: Sendable {
         case .rebootServer:
             guard let power = ports.power else { return .power(.rebootFailed(cause: "This agent cannot reboot its server.")) }
             return await power.reboot().map { .power(.rebootFailed(cause: $0)) }
+        case .updateServer(let order):
+            guard let power = ports.power else {
+                return .power(.updateAnswered(order.task, .failed(.foreign("This agent cannot update its server."))))
+            }
+            let outcome = await power.update(order)
+            if outcome != nil { tell(.power(.rebootReasonsRead(await power.rebootReasons()))) }
+            return .power(.updateAnswered(order.task, outcome))
         case .readSlots(let read):
             for placed in read.orders {
                 let isWritten = await ports.slots?.write(placed.order, at: read.place, slot: placed.slot) ?? false

@@ -32,6 +32,7 @@ extension PoolSimulation {
             case .repositoriesChanged(let places): lookForRepositories(places, on: server)
             case .peersChanged(let peers): peersChanged(peers, of: server)
             case .rebootServer: reboot(server)
+            case .updateServer(let order): update(server, order)
             case .makeAuthority:
                 let key = SimulatedIdentity.digest(of: random.next())
                 let made = PoolAuthority(key: key, certificate: key.bytes, privateKey: key.bytes)

@@ -173,16 +173,20 @@ struct RandomCommands {
         return .putTag(machine, key: key, value: "value \(numbers.value)")
     }
 
-    /// Switches maintenance on or off, evacuates, reboots or renames a server, or cancels the machine's task if there is one.
+    /// Switches maintenance on or off, evacuates, updates, reboots or renames a server, or cancels the machine's task if it has one.
     private mutating func maintenance(_ machine: VirtualMachineID) -> PoolCommand {
         if let task = state.machines[machine]?.task { return .cancelTask(task) }
         let server = random.choice(state.activeServers.map(\.id)) ?? ServerID(1)
         if random.happens(200_000), let name = ServerName("name\(random.below(3))") { return .server(.numbered(server), .rename(name)) }
         let isOn = random.happens(300_000)
+        if !isOn, let check = state.updateCheck {
+            return .maintain(.updatePool(PoolUpdate(check: check, mayShutDown: true, timeoutSeconds: 10)))
+        }
         switch numbers.value % 6 {
         case 0, 1: return .maintain(isOn ? .evacuate(.numbered(server)) : .bringBack(.numbered(server)))
         case 2:
             if let job = state.maintenanceJobs.first { return .cancelTask(job.task) }
+            if numbers.value % 18 == 2 { return .maintain(.checkUpdates(isOn ? [] : [.numbered(server)])) }
             return .maintain(.rebootPool(PoolReboot(servers: isOn ? [] : [.numbered(server)], mayShutDown: true, timeoutSeconds: 10)))
         case 3: return balance()
         default: return .maintenance(server: server, isOn: isOn)

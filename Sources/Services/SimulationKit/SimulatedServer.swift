@@ -18,6 +18,7 @@ final class SimulatedServer {
     var disk: SimulatedDisk
     var host: SimulatedHostModel
     var requests = HostRequests()
+    var packages = SimulatedPackages()
     /// The storage operations in the agent's process. They end with it.
     var storageWork: [StorageAttempt: SimulatedStorageWork] = [:]
     /// The number of the agent's current run. Events for former runs are ignored.

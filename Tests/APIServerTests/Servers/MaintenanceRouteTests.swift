@@ -64,9 +64,31 @@ struct MaintenanceRouteTests {
         let scene = try await Self.running()
         let requests = [
             ("GET", "/v1/servers/alpha/evacuation"), ("POST", "/v1/servers/alpha/evacuation"), ("POST", "/v1/servers/alpha/return"),
-            ("GET", "/v1/pool/reboot"), ("POST", "/v1/pool/reboot"),
+            ("GET", "/v1/pool/reboot"), ("POST", "/v1/pool/reboot"), ("GET", "/v1/pool/updates"), ("POST", "/v1/pool/updates/check"),
         ]
 
         for (method, path) in requests { #expect(try await scene.send(method, path, as: account).status == 403, "\(method) \(path)") }
+    }
+
+    @Test("an update is refused before it installs anything, if its reboot is impossible")
+    func refusesUpdate() async throws {
+        let scene = try await Self.running()
+        let update = try #require(PackageUpdate(name: "xen", version: "2", installedVersion: "1"))
+        let begun = try await scene.send("POST", "/v1/pool/updates/check", #"{"servers":["alpha"]}"#).document(TaskBegunDocument.self)
+        let check = begun.task.id
+        let state = await scene.gateway.state
+        let alpha = try #require(state.servers[ServerID(1)])
+        let report = PowerReport.updateEnded(TaskID(check), .listed([update]))
+        await scene.gateway.apply(.maintain(.report(alpha.id, alpha.session, report)), .server(alpha.id))
+
+        let lists = try await scene.send("GET", "/v1/pool/updates").document(PoolUpdatesDocument.self)
+        var statuses: [Int] = []
+        for body in [#"{"check":\#(check)}"#, #"{"check":1,"reboot":false}"#, #"{"check":\#(check),"reboot":false}"#] {
+            statuses.append(try await scene.send("POST", "/v1/pool/updates", body).status)
+        }
+
+        #expect(lists.check == check)
+        #expect(lists.servers.flatMap(\.packages) == [PackageUpdateDocument(name: "xen", version: "2", installedVersion: "1")])
+        #expect(statuses == [409, 409, 202])
     }
 }

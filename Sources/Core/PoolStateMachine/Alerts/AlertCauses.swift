@@ -120,11 +120,13 @@ package struct AlertCauses {
         state.poolTime > time + .seconds(60) ? AlertFinding("time", .warning, .alertPoolTimeAhead, hold: .seconds(60)) : nil
     }
 
-    /// The alert ends with the next rolling restart, or after a day.
+    /// The alert ends with the next rolling restart or update, or after a day.
     private var failedReboot: AlertFinding? {
-        guard let task = state.tasks.values.filter({ $0.kind == .rebootPool }).max(by: { $0.id < $1.id }), task.state == .failed,
-            let end = task.endedAt, time < end + Self.failedRebootLifetime
-        else { return nil }
+        let newest = state.tasks.values.filter { $0.kind == .rebootPool || $0.kind == .updatePool }.max { $0.id < $1.id }
+        guard let task = newest, task.state == .failed, let end = task.endedAt, time < end + Self.failedRebootLifetime else { return nil }
+        if task.kind == .updatePool {
+            return AlertFinding("reboot/\(task.id)", .warning, .alertUpdateFailed(task: task.id, cause: task.cause), hold: .zero)
+        }
         return AlertFinding("reboot/\(task.id)", .warning, .alertRebootFailed(task: task.id, cause: task.cause), hold: .zero)
     }
 

@@ -34,7 +34,7 @@ struct PoolAdvice {
     private var unfinishedMaintenance: AlertFinding? {
         let names = state.activeServers.filter { $0.isUp && $0.isInMaintenance && !state.machines(on: $0.id).isEmpty }.map(\.name.text)
         guard let first = names.first,
-            !state.tasks.values.contains(where: { $0.endedAt == nil && ($0.kind == .evacuate || $0.kind == .rebootPool) })
+            !state.tasks.values.contains(where: { $0.endedAt == nil && [.evacuate, .rebootPool, .updatePool].contains($0.kind) })
         else { return nil }
         let message = Message.alertMaintenanceUnfinished(servers: Message.naming(names), server: first)
         return AlertFinding("maintenance", .advice, message, object: AlertObject(.server, first), hold: Self.hold)

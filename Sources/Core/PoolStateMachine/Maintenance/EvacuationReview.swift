@@ -109,7 +109,10 @@ struct EvacuationReview {
 
     /// The reason why no rolling reboot of these servers can begin, apart from their machines and the majority. Nil if there is none.
     func obstacle(toRebooting servers: [Server]) -> Message? {
-        if let other = state.maintenanceJobs.first(where: { $0.reboot != nil }) { return .poolIsRebooting(task: other.task) }
+        if let other = state.maintenanceJobs.first(where: { $0.reboot != nil }) {
+            guard other.kind == .rebootPool else { return .poolHasTask(task: other.task, kind: other.kind) }
+            return .poolIsRebooting(task: other.task)
+        }
         guard !servers.isEmpty else { return .noServerNeedsReboot }
         for server in servers {
             guard state.directory[server.id].isHeard, !server.maintenance.isGoingDown else {

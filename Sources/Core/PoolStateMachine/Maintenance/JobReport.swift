@@ -15,19 +15,27 @@ struct JobReport {
 
     private var server: String? { job.server.map { state.directory[$0].name } }
 
+    private var serversToUpdate: [String] { (job.update?.remaining ?? []).map { state.directory[$0].name } }
+
     /// The work that is under way.
     var progress: Message {
         let moving = JobReview(state).names(job.running.map(\.machine))
         let stage: Message =
             switch job.stage {
             case .choosing: .choosingNextServer
+            case .checking: .checkingUpdates(servers: serversToUpdate)
+            case .installing where job.server == nil: .choosingNextServer
+            case .installing: .installingUpdates(server: server)
             case .leaving: .machinesAreLeaving(server: server, moved: job.moved, vms: moving)
             case .stopping: .machinesAreStopping(server: server, vms: moving)
             case .emptied, .rebooting: .serverIsRebooting(server: server)
             case .moving: .machinesAreMoving(server: server, moved: job.moved, vms: moving)
             }
         guard let reboot = job.reboot else { return stage }
-        return .rebootProgress(number: reboot.done.count + 1, count: reboot.done.count + reboot.remaining.count, stage: stage)
+        let done = (job.update?.done ?? reboot.done).count
+        let remaining = (job.update?.remaining ?? reboot.remaining).count
+        guard remaining > 0 else { return stage }
+        return .rebootProgress(number: done + 1, count: done + remaining, stage: stage)
     }
 
     /// The end of a job that has nothing left to do.
@@ -50,6 +58,10 @@ struct JobReport {
     func interruption(by cause: Message) -> Message {
         let present = job.server.flatMap { state.servers[$0] }
         guard let reboot = job.reboot else { return cause }
+        if let update = job.update {
+            let isInstalling = job.server.flatMap { state.updateOrder(for: $0) } != nil
+            return .updateStopped(done: update.done.count, servers: serversToUpdate, server: isInstalling ? server : nil, cause: cause)
+        }
         return .rebootStopped(
             done: reboot.done.count, servers: reboot.remaining.map { state.directory[$0].name },
             server: present?.isInMaintenance == true ? server : nil, rebooting: present?.maintenance.isRebootOrdered, cause: cause)

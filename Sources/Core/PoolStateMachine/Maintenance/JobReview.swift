@@ -31,6 +31,7 @@ struct JobReview {
 
     func action(of job: MaintenanceJob) -> JobAction {
         if let part = job.running.first(where: { state.tasks[$0.task]?.state.hasEnded ?? true }) { return .collect(part) }
+        if let update = job.update { return job.stage == .checking ? lists(of: update) : installation(of: job) }
         guard let server = job.server.flatMap({ state.servers[$0] }) else { return job.stage == .choosing ? turn(of: job) : moves(of: job) }
         guard !server.isRemoved else { return .fail(.serverIsGone) }
         if job.stage == .rebooting, let reboot = job.reboot { return health(of: server, reboot) }
@@ -46,7 +47,7 @@ struct JobReview {
         case .emptied:
             let left = state.machines(on: server.id)
             return left.isEmpty ? .endStage : .fail(.machinesCannotLeave(server: server.name, vms: names(left), count: left.count))
-        case .choosing, .rebooting, .moving: return moves(of: job)
+        case .choosing, .rebooting, .moving, .checking, .installing: return moves(of: job)
         }
     }
 
@@ -69,6 +70,30 @@ struct JobReview {
             }
         }
         return .endStage
+    }
+
+    /// The last report ends a check, so a check only waits or fails.
+    private func lists(of check: RollingUpdate) -> JobAction {
+        for id in check.remaining {
+            guard state.servers[id]?.isRemoved == false else { return .fail(.serverIsGone) }
+            guard state.directory[id].isHeard else { return .wait(silence(of: id), limit: Self.silenceLimit) }
+        }
+        guard let late = check.remaining.first else { return .fail(.serverIsGone) }
+        return .wait(.packageManagerIsLate(server: state.directory[late].name), limit: Self.busyLimit)
+    }
+
+    /// An update may restart the agent and the lease holder. The next server gets its turn only when both work again.
+    private func installation(of job: MaintenanceJob) -> JobAction {
+        guard let id = job.server, let reboot = job.reboot else { return turn(of: job) }
+        guard let server = state.servers[id], !server.isRemoved else { return .fail(.serverIsGone) }
+        let limit = Duration.seconds(reboot.timeoutSeconds)
+        if let cause = server.blockedReason { return .wait(cause, limit: limit) }
+        guard state.directory[id].isHeard else { return .wait(silence(of: id), limit: limit) }
+        guard state.updateOrder(for: id) == nil else { return .wait(.packageManagerIsLate(server: server.name), limit: limit) }
+        let missing = reboot.formerFacts.map { missingParts(of: server, since: $0) } ?? []
+        guard missing.isEmpty else { return .wait(.missingAfterUpdate(server: server.name, names: missing), limit: limit) }
+        let isProtected = state.machines(on: id).contains { state.machines[$0]?.isProtected == true }
+        return (isProtected ? state.protection.obstacle(on: server) : nil).map { .wait($0, limit: limit) } ?? .endStage
     }
 
     /// The largest machine leaves first, while the other servers have the most room.

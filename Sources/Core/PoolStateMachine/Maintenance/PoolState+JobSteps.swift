@@ -81,6 +81,10 @@ extension PoolState {
 
     /// - Returns: whether the job may take another action in this step.
     private mutating func endStage(of job: inout MaintenanceJob, next: ServerID?) -> Bool {
+        guard job.update == nil else {
+            passTurnOfUpdate(&job, next: next)
+            return false
+        }
         guard var reboot = job.reboot else {
             if job.kind == .shutDownServer, job.stage == .leaving {
                 beginStops(&job)
@@ -104,6 +108,7 @@ extension PoolState {
             job.toStop = plan.staying.map(\.id)
             reboot.wasInMaintenance = server.isInMaintenance
             setMaintenance(true, of: server.id)
+        case .checking, .installing: return false
         case .leaving: job.stage = .stopping
         case .stopping: job.stage = .emptied
         case .emptied:

@@ -8,6 +8,8 @@ extension PoolState {
         case .evacuate(let server): return try evacuate(try serverTable.existing(server))
         case .bringBack(let server): return try bringBack(try serverTable.existing(server))
         case .rebootPool(let wish): return try rebootPool(wish)
+        case .checkUpdates(let servers): return try checkUpdates(of: servers)
+        case .updatePool(let wish): return try updatePool(wish)
         case .balance(let moves):
             return moves.isEmpty ? .none : try beginMoves(Array(moves.prefix(BalancePlan.mostMoves)), as: .balance, atOnce: 1)
         case .advance(let task, let step, let next): if let job = jobs[task], job.step == step { advance(job, next: next) }
@@ -29,7 +31,7 @@ extension PoolState {
         return begin(job)
     }
 
-    private mutating func begin(_ job: MaintenanceJob) -> CommandResult {
+    mutating func begin(_ job: MaintenanceJob) -> CommandResult {
         let name = job.server.map { directory[$0].name } ?? pool?.name ?? ""
         jobs.begin(job, about: job.server.map { .server($0) } ?? .pool, named: name, &context)
         let progress = JobReport(job, self).progress
@@ -38,7 +40,7 @@ extension PoolState {
         return .task(job.task)
     }
 
-    private func newJob(_ kind: PoolTaskKind, _ stage: MaintenanceJob.Stage, for server: ServerID?) -> MaintenanceJob {
+    func newJob(_ kind: PoolTaskKind, _ stage: MaintenanceJob.Stage, for server: ServerID?) -> MaintenanceJob {
         MaintenanceJob(task: context.newTask, kind: kind, atOnce: PoolLimits.migrationsOfJob, stage: stage, server: server)
     }
 
@@ -62,14 +64,14 @@ extension PoolState {
     }
 
     private func requireOperatorsTurn(on server: Server) throws(Refused) {
-        guard let job = maintenanceJob(of: server.id), job.kind == .rebootPool || job.kind == .shutDownServer else { return }
+        guard let job = maintenanceJob(of: server.id), job.reboot != nil || job.kind == .shutDownServer else { return }
         throw Refused(.maintenanceRefused, .serverHasTask(server: server.name, task: job.task))
     }
 
     /// Cancels the evacuation or the return that a change of a server's maintenance contradicts.
     mutating func endJob(of id: ServerID, contradicting isOn: Bool) throws(Refused) {
         guard let job = maintenanceJob(of: id) else { return }
-        if job.kind == .rebootPool { try requireOperatorsTurn(on: try serverTable.activeServer(id)) }
+        if job.reboot != nil { try requireOperatorsTurn(on: try serverTable.activeServer(id)) }
         if job.kind == (isOn ? .bringBack : .evacuate) { end(job, .cancelled, cause: .maintenanceChangedMeanwhile) }
     }
 
@@ -98,6 +100,7 @@ extension PoolState {
             serverTable.changeMaintenance(of: server.id, at: appliedIndex) {
                 $0.rebootReasons = RebootReason.allCases.filter(reasons.contains)
             }
+        case .updateEnded(let task, let outcome): endUpdateOrder(of: server, task: task, outcome)
         case .rebootFailed(let cause):
             guard server.maintenance.isRebootOrdered, let job = maintenanceJob(of: server.id) else { return }
             end(job, .failed, cause: .serverDidNotReboot(server: server.name, cause: cause.bounded))
@@ -143,7 +146,9 @@ extension PoolState {
 
     /// Ends a job. The tasks that it has begun go on, and its server stays in maintenance.
     mutating func end(_ job: MaintenanceJob, _ state: PoolTaskState, cause: Message) {
-        let message = state == .done ? cause : JobReport(job, self).interruption(by: cause)
+        var message = state == .done ? cause : JobReport(job, self).interruption(by: cause)
+        if job.kind == .updatePool, job.update == nil { message = .sequence([.updatesWereInstalled, message]) }
+        if job.kind == .updatePool || job.kind == .checkUpdates && state != .done { discardUpdateLists() }
         if let server = job.server {
             let away = servers[server]?.maintenance.evacuated.filter { (machines[$0]?.placement?.server ?? server) != server } ?? []
             serverTable.changeMaintenance(of: server, at: appliedIndex) { maintenance in

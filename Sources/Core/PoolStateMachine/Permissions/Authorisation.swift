@@ -115,6 +115,7 @@ enum Authorisation {
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
         case .maintain(.evacuate), .maintain(.bringBack), .maintain(.rebootPool), .maintain(.balance): .manage
+        case .maintain(.checkUpdates), .maintain(.updatePool): .manage
         case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
         case .addRepository(let definition) where definition.source != nil: .administer
         case .repository(_, .source): .administer

@@ -5,6 +5,7 @@ import ServerEnvironment
 import SimulatedHost
 
 /// The reboot of a simulated host. The file `reboot-required` in the data directory stands for installed updates.
+/// The file `updates` there lists the waiting ones, each with its name, its new version and its installed version.
 struct SimulatedPower: PowerPort {
     let host: SimulatedHypervisor
     let directory: DataDirectory
@@ -12,6 +13,13 @@ struct SimulatedPower: PowerPort {
     private var mark: String { "\(directory.path)/reboot-required" }
 
     func rebootReasons() async -> [RebootReason] { SystemFile.exists(mark) ? [.packages] : [] }
+
+    func update(_ order: UpdateOrder) async -> UpdateOutcome? {
+        let waiting = "\(directory.path)/updates"
+        guard case .install = order else { return PackageManager.list(from: SystemFile.text(waiting) ?? "") }
+        rename(waiting, mark)
+        return .installed
+    }
 
     func reboot() async -> String? {
         do { try await host.reboot() } catch { return error.message }

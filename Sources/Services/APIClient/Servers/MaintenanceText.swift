@@ -34,6 +34,19 @@ package enum MaintenanceText {
         return lines(text)
     }
 
+    /// Servers with the same updates share one list.
+    package static func text(of updates: PoolUpdatesDocument) -> String {
+        var text: [String] = []
+        var shown: Set<[PackageUpdateDocument]> = []
+        for packages in updates.servers.map(\.packages) where shown.insert(packages).inserted {
+            let names = updates.servers.filter { $0.packages == packages }.map(\.server).joined(separator: ", ")
+            text.append("\(names): \(packages.isEmpty ? "no updates" : QuantityText.count(packages.count, "update"))")
+            text += packages.map { "  \($0.name) \($0.installedVersion ?? "(new)") -> \($0.version)" }
+        }
+        text += updates.servers.filter(\.needsReboot).map { "Server \($0.server) needs a reboot already." }
+        return lines(text)
+    }
+
     /// The column REBOOT of a server.
     package static func reboot(of server: ServerDocument) -> String? {
         if server.isGoingDown == true { return "going down" }
@@ -49,4 +62,9 @@ extension EvacuationPlanDocument: NamedDocument {
 
 extension RebootPlanDocument: NamedDocument {
     package var names: [String] { servers.map(\.server) }
+}
+
+extension PoolUpdatesDocument: NamedDocument {
+    /// The servers that have updates.
+    package var names: [String] { servers.filter { !$0.packages.isEmpty }.map(\.server) }
 }

@@ -40,7 +40,8 @@ package struct TaskLine: Hashable, Sendable {
     private static let idlePhases: Set = [TaskPhase.retrying.rawValue, TaskPhase.serverSilent.rawValue]
 
     /// The tasks that consist of other tasks. Their cause says what they do now.
-    private static let jobs = [PoolTaskKind.evacuate, .bringBack, .shutDownServer, .rebootPool, .balance].map(\.rawValue)
+    private static let jobs = [PoolTaskKind.evacuate, .bringBack, .shutDownServer, .rebootPool, .checkUpdates, .updatePool, .balance]
+        .map(\.rawValue)
 
     /// The reason why the task has not started, repeats a step or waits for its server; nil while the task makes progress.
     private static func causeOfDelay(_ task: TaskDocument) -> String? {

@@ -125,6 +125,7 @@ enum OpenAPIExample {
     private static let words = [
         "StorageSource.address": "nfs://nas/vol/vms", "StorageOffer.address": "nfs://nas/vol/vms", "Repository.source": "nfs://nas/vol/vms",
         "StorageOffer.content": "free", "StorageOffer.version": "4.2", "StorageOffer.warnings": "full-reads",
+        "PackageUpdate.name": "openssl", "PackageUpdate.version": "3.5.4-1", "installedVersion": "3.5.1-1",
         "initiator": "iqn.1993-08.org.debian:01:5f0c3a526a0e",
         "DeviceLocation.product": "8086:10d3", "ServerDevice.product": "8086:10d3", "ServerDevice.label": "Ethernet controller",
         "consoleText": "login:", "Restore.notes": "The backup lacks \"hdc\" (\"/OVS/iso/debian.iso\"). The drive is empty.",

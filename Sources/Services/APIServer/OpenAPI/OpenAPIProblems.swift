@@ -233,6 +233,8 @@ enum OpenAPIProblems {
         "evacuateServer": PoolRefusal(.maintenanceRefused, .serverHasTask(server: "bravo", task: 12)),
         "returnMachines": PoolRefusal(.maintenanceRefused, .serverHasTask(server: "bravo", task: 12)),
         "rebootPool": PoolRefusal(.maintenanceRefused, .poolIsRebooting(task: 12)),
+        "checkUpdates": PoolRefusal(.maintenanceRefused, .cannotUpdateSilent(server: "bravo")),
+        "updatePool": PoolRefusal(.maintenanceRefused, .updateListIsGone(task: 12)),
         "fenceServer": PoolRefusal(.protectionUnavailable, .nothingToFence(server: "beta")),
         "renameServer": PoolRefusal(.serverNameTaken, .serverNameInUse(server: "bravo")),
         "join": PoolRefusal(.serverNameTaken, .serverExists(server: "alpha")),

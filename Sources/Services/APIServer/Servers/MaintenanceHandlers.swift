@@ -6,7 +6,7 @@ import PoolRequests
 import PoolStateMachine
 import PoolViews
 
-/// Evacuations and rolling reboots, and their forecasts.
+/// Evacuations, updates and rolling reboots, and their forecasts.
 struct MaintenanceHandlers: Handlers {
     static let routes = [
         Route(MaintenanceAPI.planEvacuation, planEvacuation),
@@ -14,6 +14,9 @@ struct MaintenanceHandlers: Handlers {
         Route(MaintenanceAPI.returnMachines, returnMachines),
         Route(MaintenanceAPI.planPoolReboot, planPoolReboot),
         Route(MaintenanceAPI.rebootPool, rebootPool),
+        Route(UpdateAPI.checkUpdates, checkUpdates),
+        Route(UpdateAPI.showUpdates, showUpdates),
+        Route(UpdateAPI.updatePool, updatePool),
     ]
 
     let api: PoolAPI
@@ -63,6 +66,36 @@ struct MaintenanceHandlers: Handlers {
         return try await begin(.rebootPool(wish), request)
     }
 
+    func checkUpdates(_ request: APIRequest, _ wanted: CheckUpdatesRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        try await begin(.checkUpdates(try Self.wish(RebootPoolRequest(servers: wanted.servers)).servers), request)
+    }
+
+    func showUpdates(_ request: APIRequest) async throws(APIRefusal) -> Reply<PoolUpdatesDocument> {
+        try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+            let lists = state.updateLists
+            return PoolUpdatesDocument(check: lists?.check.number, servers: (lists?.servers ?? []).map { ServerUpdatesDocument($0) })
+        }
+    }
+
+    func updatePool(_ request: APIRequest, _ wanted: UpdatePoolRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        let options = try Self.wish(RebootPoolRequest(shutDown: wanted.shutDown, timeoutSeconds: wanted.timeoutSeconds))
+        let wish = PoolUpdate(
+            check: TaskID(wanted.check), mayReboot: wanted.reboot ?? true, mayShutDown: options.mayShutDown,
+            timeoutSeconds: options.timeoutSeconds)
+        if wish.mayReboot, try await callers.caller(of: request).role >= .manager {
+            let (state, context) = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in (state, context) }
+                .document
+            // The pool refuses another check. It also answers a repeated request, whose first attempt has used the lists.
+            if let lists = state.updateLists, lists.check == wish.check {
+                let reboot = PoolReboot(servers: lists.servers.map { .numbered($0.id) }, mayShutDown: wish.mayShutDown)
+                if let obstacle = try Self.plan(of: reboot, state, context)?.obstacles.first {
+                    throw APIRefusal(PoolRefusal(.maintenanceRefused, .rebootAfterUpdateRefused(cause: obstacle)))
+                }
+            }
+        }
+        return try await begin(.updatePool(wish), request)
+    }
+
     private func begin(_ command: MaintenanceCommand, _ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
         try await MachineActionHandlers(api: api).beginTask(.maintain(command), request)
     }
@@ -109,8 +142,17 @@ extension EvacuationPlanDocument {
     }
 }
 
+extension ServerUpdatesDocument {
+    fileprivate init(_ server: Server) {
+        let packages = (server.maintenance.updates?.packages ?? []).map {
+            PackageUpdateDocument(name: $0.name, version: $0.version, installedVersion: $0.installedVersion)
+        }
+        self.init(server: server.name.text, packages: packages, needsReboot: !server.maintenance.rebootReasons.isEmpty)
+    }
+}
+
 extension TaskProgressDocument {
-    /// The progress of a job is in the log. A rolling reboot counts servers, and the other jobs count machines.
+    /// The progress of a job is in the log. Updates and rolling reboots count servers, and the other jobs count machines.
     init(_ job: MaintenanceJob, _ state: PoolView) {
         let phase =
             switch job.stage {
@@ -118,9 +160,12 @@ extension TaskProgressDocument {
             case .leaving, .moving: "migrating virtual machines"
             case .stopping: "shutting down virtual machines"
             case .rebooting: "rebooting a server"
+            case .checking: "checking for updates"
+            case .installing: "installing updates"
             }
         let waiting = job.stage == .moving ? job.planned.count + job.running.count : job.server.map { state.machines(on: $0).count } ?? 0
-        let (done, left) = job.reboot.map { ($0.done.count, $0.remaining.count) } ?? (job.moved, waiting)
+        let done: Int = job.update?.done.count ?? job.reboot?.done.count ?? job.moved
+        let left: Int = job.update?.remaining.count ?? job.reboot?.remaining.count ?? waiting
         self.init(phase: phase, permille: done * 1_000 / max(1, done + left), asOf: APITime(state.poolTime))
     }
 }
