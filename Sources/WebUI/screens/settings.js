@@ -128,7 +128,7 @@ function JoinTokens({ canAct, index }) {
       }>
       <${ProblemBox} problem=${problem} />
       <p>
-        Each server joins with a token of its own. On the new server, run <code>ovm pool join TOKEN</code>.
+        Each server joins with a token of its own. The installer of the ISO file can also fetch one with your login.
       </p>
       <${Table}
         label="Join tokens"
@@ -143,8 +143,8 @@ function JoinTokens({ canAct, index }) {
         `}
       />
       ${secret && html`
-        <${SecretDialog} title="Join token" text=${`ovm pool join ${secret}`} onClose=${() => setSecret(null)}>
-          <p>Run this on the new server within three hours. It is not shown again.</p>
+        <${SecretDialog} title="Join token" text=${secret} onClose=${() => setSecret(null)}>
+          <p>Give the token to the installer or to <code>ovm pool join</code> within three hours. It is not shown again.</p>
         <//>
       `}
     <//>
