@@ -387,7 +387,10 @@ let testTargets: [Target] = [
     tests(of: "ServerDoctor", alsoImport: ["AgentPorts", "APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(
         of: "SimulationKit",
-        alsoImport: ["PoolModel", "PoolMessages", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile", "Leases"],
+        alsoImport: [
+            "PoolModel", "PoolMessages", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile", "Leases",
+            "WireFormat",
+        ],
         exclude: ["Scenarios"]),
     .testTarget(
         name: "EndToEndTests",

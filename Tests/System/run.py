@@ -25,8 +25,8 @@ PYTEST = ".build/web/bin/pytest -q -rfEs --durations=10 -p no:cacheprovider Test
 # These tests only compute. They get the time that the others leave, so that no agent of a test has to wait for them.
 COMPUTING = ["SimulationKitTests", "PoolStateMachineTests", "RaftCoreTests", "AgentCoreTests", "VMConfigFileTests", "PlacementTests",
              "WireFormatTests", "LeasesTests", "PoolModelTests", "PoolMessagesTests", "TidyTests"]
-# These belong to the suites backup-targets, nfs, cloud-init and cloud-writers of `make test-all`.
-ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSeeds"
+# These belong to the suites backup-targets, nfs, cloud-init and cloud-writers of `make test-all`, and to `make freeze`.
+ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSeeds --skip writeReleaseLogs"
 # Only a command that hangs reaches this limit.
 LIMIT_SECONDS = 3600
 PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")

@@ -45,7 +45,7 @@ struct AccountRoundTripTests {
             let principal = Principal.operator(name: "admin", account: AccountID(2), token: LogIndex(5))
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            let bytes = WireEntryCoding().encode(raft)
+            let bytes = WireEntryCoding().record(raft)
 
             #expect(try WireEntryCoding().decode(bytes) == raft, "\(command)")
             #expect(bytes.count <= WirePoolCoding().size(of: entry), "\(command)")
@@ -70,7 +70,7 @@ struct AccountRoundTripTests {
         let machine = try #require(state.machinesInOrder.first)
         try apply(.machine(.numbered(machine.id), .assign(owner: .named("anna"), group: .named(shop))))
 
-        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state))
 
         #expect(restored.accounts == state.accounts && restored.groups == state.groups)
         #expect(restored.machines == state.machines && restored.events.events == state.events.events)

@@ -24,9 +24,9 @@ struct AddressRoundTripTests {
         for command in [PoolCommand.addressReported(report), .changeSettings(change)] {
             let entry = PoolEntry(command: command, principal: .server(ServerID(1)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
         }
         let coding = WireStateSnapshotCoding()
-        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+        #expect(try coding.decode(coding.record(try PoolState(restoring: parts))).parts == parts)
     }
 }

@@ -33,11 +33,11 @@ struct AlertRoundTripTests {
                 }
             let entry = PoolEntry(command: .alerts(command), principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
             #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
         }
 
-        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).alerts == state.alerts)
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).alerts == state.alerts)
         #expect(state.alerts.all.count == 2)
     }
 }

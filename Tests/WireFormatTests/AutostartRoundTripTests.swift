@@ -33,7 +33,7 @@ struct AutostartRoundTripTests {
         }
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         let machine = try #require(restored.machines[id])
         #expect(

@@ -74,11 +74,11 @@ struct BackupRoundTripTests {
             let principal: Principal = if case .backup(.report) = command { .server(ServerID(1)) } else { .root(ServerID(1)) }
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
             _ = state.apply(entry, at: state.appliedIndex.next)
         }
 
-        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).backups == state.backups)
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).backups == state.backups)
         #expect(state.backups.jobs.count == 3 && !state.backups.allResults.isEmpty)
         _ = ComparedState(state, round: 0).digest { parts in
             #expect(parts.backups.targets[name]?.access == access.withoutSecrets)

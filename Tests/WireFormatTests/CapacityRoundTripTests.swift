@@ -19,7 +19,7 @@ struct CapacityRoundTripTests {
         for command in [PoolCommand.changeSettings(all), .changeSettings(one), .maintain(.balance([move])), .maintain(.balance([]))] {
             let entry = PoolEntry(command: command, principal: .master(ServerID(1)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
         }
     }
 
@@ -34,6 +34,6 @@ struct CapacityRoundTripTests {
         parts.machines[0].migratedAt = PoolTime(milliseconds: 7)
         let coding = WireStateSnapshotCoding()
 
-        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+        #expect(try coding.decode(coding.record(try PoolState(restoring: parts))).parts == parts)
     }
 }

@@ -21,7 +21,7 @@ struct DeviceRoundTripTests {
         func apply(_ command: PoolCommand, _ principal: Principal) throws -> PoolState {
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             guard case .done = state.apply(entry, at: state.appliedIndex.next).outcome else { throw NotDone() }
-            let restored = try coding.decode(coding.encode(state))
+            let restored = try coding.decode(coding.record(state))
             #expect(restored.parts == state.parts && restored.inconsistency == nil && coding.encode(restored) == coding.encode(state))
             return restored
         }

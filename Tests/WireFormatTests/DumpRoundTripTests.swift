@@ -21,7 +21,7 @@ import Testing
         }
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.machines[machine]?.placement?.end == MachineEnd(reason: .crashed, isTooSoon: true, dump: dump))
         #expect(restored.parts == state.parts && coding.encode(restored) == coding.encode(state))
@@ -44,7 +44,7 @@ import Testing
             let entry = PoolEntry(
                 command: command.0, principal: command.1, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             guard case .done = state.apply(entry, at: state.appliedIndex.next).outcome else { throw DumpMissing() }
-            let restored = try coding.decode(coding.encode(state))
+            let restored = try coding.decode(coding.record(state))
             #expect(restored.machines[machine]?.savedState == state.machines[machine]?.savedState)
             #expect(restored.machines[machine]?.placement == state.machines[machine]?.placement)
             #expect(restored.parts == state.parts && restored.inconsistency == nil)
@@ -82,7 +82,7 @@ import Testing
         state = try PoolState(restoring: parts)
 
         let coding = WireStateSnapshotCoding()
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.machines[machine] == state.machines[machine] && restored.parts == state.parts)
         #expect(restored.inconsistency == nil && restored.reservations(on: target) == state.reservations(on: target))

@@ -30,7 +30,7 @@ struct MaintenanceRoundTripTests {
         for command in commands + reports.map({ .report(Self.server, session, $0) }) {
             let content = PoolEntry(command: .maintain(command), principal: .master(Self.server), proposedAt: .zero)
             let entry = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(content), size: 100)
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(entry)) == entry)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(entry)) == entry)
         }
     }
 
@@ -63,6 +63,6 @@ struct MaintenanceRoundTripTests {
 
         let coding = WireStateSnapshotCoding()
 
-        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+        #expect(try coding.decode(coding.record(try PoolState(restoring: parts))).parts == parts)
     }
 }

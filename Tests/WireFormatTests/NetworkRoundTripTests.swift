@@ -79,7 +79,7 @@ import WireFormat
             let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
 
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft, "\(command)")
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft, "\(command)")
         }
     }
 
@@ -106,6 +106,6 @@ import WireFormat
         parts.servers[0].facts = WireSamples.facts.offering([bridge], except: [NetworkFault(network: name, cause: "No.")])
         let state = try PoolState(restoring: parts)
 
-        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state)).parts == state.parts)
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).parts == state.parts)
     }
 }

@@ -36,7 +36,7 @@ struct NextStartRoundTripTests {
         for command in commands {
             let entry = PoolEntry(command: command, principal: .master(ServerID(1)), proposedAt: .zero)
             let raft = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
         }
     }
 
@@ -60,6 +60,6 @@ struct NextStartRoundTripTests {
         parts.accounts[0].secondFactor = factor
         let coding = WireStateSnapshotCoding()
 
-        #expect(try coding.decode(coding.encode(try PoolState(restoring: parts))).parts == parts)
+        #expect(try coding.decode(coding.record(try PoolState(restoring: parts))).parts == parts)
     }
 }

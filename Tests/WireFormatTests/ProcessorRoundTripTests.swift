@@ -61,7 +61,7 @@ struct ProcessorRoundTripTests {
         let state = try Self.state(Self.processor())
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.servers[ServerID(1)]?.facts == (try Self.facts(Self.processor())))
         #expect(restored.parts == state.parts && coding.encode(restored) == coding.encode(state))
@@ -77,7 +77,7 @@ struct ProcessorRoundTripTests {
         var fast = state.parts
         fast.servers[0].facts?.slowWriteTime = nil
 
-        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state))
 
         #expect(restored.servers[ServerID(1)]?.facts?.slowWriteTime == .milliseconds(600))
         #expect(restored.parts == state.parts && state.digest != digest)
@@ -101,7 +101,7 @@ struct ProcessorRoundTripTests {
         var healthy = state.parts
         healthy.servers[0].facts?.failedChecks = .none
 
-        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state))
 
         #expect(restored.servers[ServerID(1)]?.facts?.failedChecks == failed && restored.parts == state.parts)
         #expect(try PoolState(restoring: healthy).digest != state.digest)

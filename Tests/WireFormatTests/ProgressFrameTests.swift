@@ -20,7 +20,7 @@ struct ProgressFrameTests {
             PeerMessage.progress(session: SessionNumber(3), WireSamples.progress), .progressWanted, .progressTold(WireSamples.progress),
             .progressTold([]),
         ] {
-            #expect(try PeerFrameCoding.decode(try PeerFrameCoding.encode(.message(message))) == .message(message))
+            #expect(try PeerFrameCoding.decode(try PeerFrameCoding.record(.message(message))) == .message(message))
         }
     }
 

@@ -56,7 +56,7 @@ struct ProtectionWireTests {
         parts.machines[0].lastCrash = GuestCrash(epoch: PlacementEpoch(1), time: PoolTime(milliseconds: 5), repeats: 2)
         let (state, coding) = (try PoolState(restoring: parts), WireStateSnapshotCoding())
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.settings == state.settings && restored.servers == state.servers && restored.machines == state.machines)
     }

@@ -38,7 +38,7 @@ struct RestoreRoundTripTests {
         for command in commands {
             let entry = PoolEntry(command: .restore(command), principal: .server(ServerID(2)), proposedAt: PoolTime(milliseconds: 1))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            #expect(try WireEntryCoding().decode(WireEntryCoding().encode(raft)) == raft)
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
         }
     }
 
@@ -59,7 +59,7 @@ struct RestoreRoundTripTests {
             RestoreTestResult(machine: machine, backup: "3f2a9c1e", time: PoolTime(milliseconds: 5), failure: .foreign("No."))
         ]
 
-        let decoded = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(try PoolState(restoring: parts))).parts
+        let decoded = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(try PoolState(restoring: parts))).parts
 
         #expect(decoded.restoreJobs == parts.restoreJobs && decoded.restoreTests == parts.restoreTests)
     }

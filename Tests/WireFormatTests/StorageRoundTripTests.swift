@@ -14,7 +14,7 @@ struct StorageRoundTripTests {
             let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1 << 47))
             let raft = RaftEntry(
                 index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: WirePoolCoding().size(of: entry))
-            let bytes = WireEntryCoding().encode(raft)
+            let bytes = WireEntryCoding().record(raft)
 
             #expect(try WireEntryCoding().decode(bytes) == raft, "\(command)")
             #expect(bytes.count <= WirePoolCoding().size(of: entry), "\(command): \(bytes.count) bytes")
@@ -36,7 +36,7 @@ struct StorageRoundTripTests {
         }
         let (plain, device) = (try state(nil), try state("naa.600508b1001c"))
 
-        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(device))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(device))
 
         #expect(restored.parts == device.parts && device.digest != plain.digest)
         #expect(restored.parts.servers.map(\.facts) == device.parts.servers.map(\.facts))
@@ -58,7 +58,7 @@ struct StorageRoundTripTests {
         let state = try PoolState(restoring: parts)
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         let (kept, former) = (restored.parts.storage, parts.storage)
         #expect(kept.repositories == former.repositories && kept.templates == former.templates, "seed \(seed)")

@@ -13,7 +13,7 @@ struct WireRoundTripTests {
         let coding = WireEntryCoding()
 
         for entry in try WireSamples.entries() {
-            #expect(try coding.decode(coding.encode(entry)) == entry)
+            #expect(try coding.decode(coding.record(entry)) == entry)
         }
     }
 
@@ -37,7 +37,7 @@ struct WireRoundTripTests {
         let command = PoolEntry(command: .rotateAuthority, principal: .root(ServerID(3)), proposedAt: PoolTime(milliseconds: 1))
         let entry = RaftEntry(index: LogIndex(1), term: Term(1), content: .command(command), size: 100)
 
-        #expect(try WireEntryCoding().decode(WireEntryCoding().encode(entry)) == entry)
+        #expect(try WireEntryCoding().decode(WireEntryCoding().record(entry)) == entry)
     }
 
     @Test("no entry needs more bytes than its size, and the largest facts fit into a frame")
@@ -84,7 +84,7 @@ struct WireRoundTripTests {
 
         frames += try WireSamples.consoleFrames() + WireSamples.transferFrames + WireSamples.leaseFrames
         for frame in frames {
-            #expect(try PeerFrameCoding.decode(PeerFrameCoding.encode(frame)) == frame)
+            #expect(try PeerFrameCoding.decode(PeerFrameCoding.record(frame)) == frame)
         }
     }
 
@@ -93,7 +93,7 @@ struct WireRoundTripTests {
         let state = try Self.busyState()
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.parts == state.parts)
         #expect(coding.encode(restored) == coding.encode(state))
@@ -105,7 +105,7 @@ struct WireRoundTripTests {
         let state = try Self.ruledState()
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.rules.count == 2)
         #expect(restored.rules == state.rules)
@@ -116,7 +116,7 @@ struct WireRoundTripTests {
     func roundTripsChangedRules() throws {
         let state = try Self.changedRulesState()
 
-        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state))
 
         #expect(restored.rules == state.rules)
         #expect(restored.rules.values.filter { $0.changedAt == state.appliedIndex }.map(\.definition.name.text) == ["pair"])
@@ -130,7 +130,7 @@ struct WireRoundTripTests {
         var parts = state.parts
         parts.servers[0].unmanagedDomains.append(UnmanagedDomain(machine: VirtualMachineID(99), domain: 1))
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(!seen.isEmpty)
         #expect(restored.servers[ServerID(1)]?.unmanagedDomains == seen)
@@ -143,7 +143,7 @@ struct WireRoundTripTests {
         let state = try Self.boundState()
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.servers[ServerID(1)]?.hardware == WireSamples.hardware)
         #expect(coding.encode(restored) == coding.encode(state))
@@ -162,7 +162,7 @@ struct WireRoundTripTests {
         }
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         let ended = [EndedPlacement(machine: VirtualMachineID(1), epoch: PlacementEpoch(1))]
         #expect(restored.servers[ServerID(1)]?.death == DeathDeclaration(boot: WireSamples.uuid, ended: ended))
@@ -174,7 +174,7 @@ struct WireRoundTripTests {
         let state = try Self.changedSettingsState(released: ["/OVS/users"])
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.settings == state.settings && restored.settings.changedAt == state.appliedIndex)
         #expect(restored.settings.voterReplacement == .seconds(3_600) && restored.settings.allowedDiskPaths == ["/OVS/users"])
@@ -186,7 +186,7 @@ struct WireRoundTripTests {
         let state = try Self.unmanagedDomainState(configuredName: "template")
         let coding = WireStateSnapshotCoding()
 
-        let restored = try coding.decode(coding.encode(state))
+        let restored = try coding.decode(coding.record(state))
 
         #expect(restored.machines(configuredAs: "template").count == 1)
         #expect(restored.parts == state.parts && restored.inconsistency == nil)
@@ -362,16 +362,16 @@ struct GoldenBytesTests {
     @Test("the bytes of frames in version 1 are unchanged")
     func keepsFrameBytes() throws {
         let frames = try WireSamples.messages().map { PeerFrame.message(.raft($0)) } + WireSamples.consoleFrames()
-        let lines = try frames.map { Golden.hexadecimal(try PeerFrameCoding.encode($0)) }
+        let lines = try frames.map { Golden.hexadecimal(try PeerFrameCoding.record($0)) }
 
         try Golden.compare(lines, with: "frames-1.txt")
     }
 
     @Test("the bytes of frames for a domain's memory are unchanged; a cause that is too long is cut")
     func keepsTransferBytes() throws {
-        let lines = try WireSamples.transferFrames.map { Golden.hexadecimal(try PeerFrameCoding.encode($0)) }
+        let lines = try WireSamples.transferFrames.map { Golden.hexadecimal(try PeerFrameCoding.record($0)) }
         let long = String(repeating: "\u{E4}", count: TransferLimits.causeBytes)
-        let cut = try PeerFrameCoding.decode(PeerFrameCoding.encode(.transferEnd(TransferFailure(long))))
+        let cut = try PeerFrameCoding.decode(PeerFrameCoding.record(.transferEnd(TransferFailure(long))))
         // This is field 83 of a frame, with its field 1.
         let cause = [0x0A, 0x81, 0x08] + [UInt8](repeating: 0x41, count: TransferLimits.causeBytes + 1)
 
