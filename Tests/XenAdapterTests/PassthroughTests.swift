@@ -196,6 +196,15 @@ struct PassthroughTests {
         #expect(try tree.matches() == expected)
     }
 
+    @Test("no guest gets a controller that no rule can tell from one with a disk of Domain-0")
+    func refusesTwin() throws {
+        let tree = try DeviceTree()
+        try tree.add("\(DeviceTree.card)/block/sdb", to: "class/block", ["holders/dm-0": ""])
+        let twin = try tree.assigned("0000:00:14.0")
+
+        #expect(throws: FileFailure.self) { try GuestDiskRules(root: tree.root).cover([twin]) }
+    }
+
     @Test("PCI needs Xen's own message about interrupt remapping, once in a boot")
     func findsInterruptRemapping() throws {
         let tree = try DeviceTree()

@@ -29,10 +29,18 @@ package struct GuestDiskRules {
     package func cover(_ devices: [AssignedDevice]) throws(FileFailure) -> Bool {
         guard !devices.isEmpty else { return false }
         let all = DeviceInventory(iommu: .complete, root: sysfs.root).read()
-        let kept = all.filter { $0.obstacle == .usedByDomain0 || $0.obstacle == .hasData }
+        let withDisks = Set(sysfs.names(in: "class/block").flatMap { DeviceUse(sysfs).controllers(of: "class/block/\($0)") })
+        let kept = all.filter { $0.obstacle == .usedByDomain0 || $0.obstacle == .hasData }.filter { withDisks.contains($0.address) }
         var rules: [String] = []
         for device in devices {
-            let others = kept.filter { $0.address != device.address }.map(\.product)
+            let others = kept.filter { Self.mayMove($0.address, to: device.address) }.map(\.product)
+            guard !others.contains(device.product) else {
+                throw FileFailure(
+                    reason: """
+                        \(device.subject) cannot be told apart from a device with disks of Domain-0. Choose another model \
+                        (`ovm server devices`).
+                        """)
+            }
             rules += matches(of: device, sparing: others).map { "SUBSYSTEM==\"block\", \($0), \(Self.effect)\n" }
         }
         guard !rules.isEmpty else { return false }
@@ -47,9 +55,13 @@ package struct GuestDiskRules {
         }
     }
 
+    /// A PCI function keeps its number within its card.
+    private static func mayMove(_ address: DeviceAddress, to other: DeviceAddress) -> Bool {
+        address != other && (address.bus == .usb || address.text.last == other.text.last)
+    }
+
     /// No rule may match a device of Domain-0 after a change of addresses, because the server might not boot.
     private func matches(of device: AssignedDevice, sparing kept: [DeviceProduct]) -> [String] {
-        guard !kept.contains(device.product) else { return [] }
         let node = device.address.node
         func same(_ name: String) -> String { Self.match(name, sysfs.text("\(node)/\(name)") ?? "") }
         let number = SerialNumbers(sysfs).serial(of: device.address)
