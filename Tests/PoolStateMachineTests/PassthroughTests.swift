@@ -253,6 +253,8 @@ struct PassthroughTests {
         scene.refuses(.device(name: "disk", .create(PoolScene.card(on: [PoolScene.one, PoolScene.two]))), with: .deviceHoldsData)
         scene.apply(.device(name: "disk", .create(PoolScene.card(on: [PoolScene.one]))))
         scene.refuses(.device(name: "disk", .change(second)), with: .deviceHoldsData)
+        try scene.plug(into: PoolScene.three)
+        scene.refuses(.device(name: "disk", .change(PoolScene.card(on: [PoolScene.three]))), with: .deviceHoldsData)
         second.allowsDifferentData = true
         scene.apply(.device(name: "disk", .change(second)))
 

@@ -49,9 +49,8 @@ struct PoolDeviceReview {
             if let address = wanted.address { device.locations.append(try location(at: address, on: server, for: former.name)) }
         }
         device.locations = device.locations.filter { state.servers[$0.server]?.isRemoved == false }.sorted { $0.server < $1.server }
-        if device.locations.count > 1, !change.allowsDifferentData,
-            device.locations.contains(where: { !former.locations.contains($0) && holdsData($0) })
-        {
+        let hasNewPlace = device.locations.contains { !former.locations.contains($0) }
+        if hasNewPlace, device.locations.count > 1, !change.allowsDifferentData, device.locations.contains(where: holdsData) {
             throw Refused(.deviceConflict, .deviceHoldsData(device: former.name))
         }
         let groups = ListChange(
