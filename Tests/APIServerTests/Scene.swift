@@ -68,6 +68,14 @@ struct Scene {
         }
     }
 
+    /// Lets all users put their machines on the bridge `xenbr0`.
+    func offerBridge() async throws {
+        var change = NetworkChange()
+        change.isForEveryone = true
+        let bridge = try #require(NetworkName("xenbr0"))
+        await gateway.apply(.network(.change(bridge, change)), Self.admin)
+    }
+
     static let admin = Principal.operator(name: "admin", account: AccountID(1), token: nil)
 
     static func digest(_ text: String) -> SHA256Digest {

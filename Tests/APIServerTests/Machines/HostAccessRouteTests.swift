@@ -11,6 +11,7 @@ struct HostAccessRouteTests {
     private func scene() async throws -> Scene {
         let scene = try await Scene()
         try await scene.shareMachines()
+        try await scene.offerBridge()
         let answer = try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS/users", "/dev/users"]}"#)
         try #require(answer.status == 200, "\(answer.text)")
         return scene

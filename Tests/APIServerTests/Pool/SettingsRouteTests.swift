@@ -22,6 +22,11 @@ struct SettingsRouteTests {
         usual.highAvailability = AvailabilitySettingsDocument(isEnabled: true, leaseSeconds: 10, slots: "auto", slotsPath: nil)
         wanted.highAvailability = usual.highAvailability
         (usual.requireSecondFactor, wanted.requireSecondFactor) = (false, false)
+        let capacity = CapacitySettings()
+        usual.capacity = CapacitySettingsDocument(
+            admission: capacity.admission.rawValue, isBalanceAutomatic: capacity.isBalanceAutomatic,
+            balanceThreshold: capacity.balanceThreshold, balanceQuietSeconds: capacity.balanceQuietSeconds)
+        wanted.capacity = usual.capacity
         #expect(former == usual)
         #expect(answer.status == 200, "\(answer.text)")
         #expect(try answer.document(PoolSettingsDocument.self) == wanted)

@@ -63,6 +63,7 @@ struct HardwareRouteTests {
 
     @Test("the owner changes a template, and new machines get its values")
     func changesTemplate() async throws {
+        try await scene.offerBridge()
         try await makeTemplate(as: "ulla")
         let body = """
             {"name": "win", "description": "new", "memoryMiB": 128, "virtualCPUs": 2, "firmware": "uefi", "os": "windows", \

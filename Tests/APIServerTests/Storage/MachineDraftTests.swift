@@ -90,6 +90,7 @@ struct MachineDraftTests {
 
     @Test("a machine from a template has clones of its disks beside them, of the requested size, and the template's other settings")
     func fromTemplate() async throws {
+        try await storage.scene.offerBridge()
         try await makeTemplate()
         let body = """
             {"name": "web.02", "template": "base", "memoryMiB": 1024, "disks": [{"sizeMiB": 200}, {"sizeMiB": 50}]}
