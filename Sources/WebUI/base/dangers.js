@@ -66,6 +66,10 @@ export const ACTIONS = table({
     word: "Reboot", icon: "reboot", danger: DESTRUCTIVE,
     warning: "The pool migrates the machines of a server away, reboots the server, and brings them back. It stops at the first failure.",
   },
+  "update-servers": {
+    word: "Update", icon: "download", danger: DESTRUCTIVE,
+    warning: "The pool installs the listed updates on one server after the other. It stops at the first failure.",
+  },
   "declare-dead": { word: "Declare dead", icon: "error", danger: DESTRUCTIVE },
   detach: { word: "Detach", danger: DESTRUCTIVE },
   "delete-machine": deletion("", "The pool forgets the machine and its configuration. This cannot be undone."),

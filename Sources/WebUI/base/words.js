@@ -192,6 +192,8 @@ const TASKS = {
   return: "Bring machines back to",
   "shut-down-server": "Shutdown of",
   "reboot-pool": "Rolling reboot of",
+  "check-updates": "Check for updates of",
+  "update-pool": "Update of",
   "delete-backups": "Delete backups in",
 };
 /** @param {API.Task["kind"]} kind */

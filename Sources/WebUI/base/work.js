@@ -32,7 +32,7 @@ window.addEventListener("storage", ({ key }) => key === place() && now.changed()
 export const runningTasks = () => now.once("running tasks", () => [...now.tasks.values()].filter((task) => !task.endedAt));
 
 /** For these tasks, the master migrates machines, each with a task of its own. */
-const MIGRATING = ["evacuate", "return", "shut-down-server", "reboot-pool", "balance"];
+const MIGRATING = ["evacuate", "return", "shut-down-server", "reboot-pool", "update-pool", "balance"];
 
 /** @param {API.Task} task @param {API.Task} whole */
 const isPartOf = (task, whole) =>

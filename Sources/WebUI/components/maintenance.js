@@ -1,4 +1,4 @@
-// Evacuations and rolling reboots: the questions before them, and their progress. The pool does the work, so the page may be closed.
+// Evacuations, updates and rolling reboots: their questions and their progress. The pool does the work, so the page may be closed.
 import { html, useState } from "../base/preact.js";
 import { get, part, request } from "../base/api.js";
 import { arrivalNote } from "../base/maintenance.js";
@@ -80,6 +80,22 @@ export function MaintenanceDialog({ server, view, onClose }) {
   `;
 }
 
+/** @param {{ plan: API.RebootPlan }} props */
+const RebootPlan = ({ plan }) => html`
+  ${plan.servers.map(({ server, leaving, staying }, place) => html`
+    <div key=${server}>
+      <h3>${place + 1}. ${server}: ${count(leaving.length, "machine")} to migrate</h3>
+      ${staying.length > 0 && html`<${Staying} machines=${staying} />`}
+    </div>
+  `)}
+  ${plan.blockedReasons.map((obstacle) => html`
+    <div class="advice" key=${obstacle.text}>
+      <${Icon} name="error" />
+      <div>${obstacle.text}</div>
+    </div>
+  `)}
+`;
+
 /**
  * Before a rolling reboot: the servers in their order, and all reasons against it.
  * @param {{ name?: string, onClose: () => void }} props `name` chooses one server
@@ -109,18 +125,74 @@ export function RebootDialog({ name, onClose }) {
         onChange=${() => setShutDown(!shutDown)}
       />
       <${ProblemBox} problem=${problem} />
-      ${servers.map(({ server, leaving, staying }, place) => html`
-        <div key=${server}>
-          <h3>${place + 1}. ${server}: ${count(leaving.length, "machine")} to migrate</h3>
-          ${staying.length > 0 && html`<${Staying} machines=${staying} />`}
-        </div>
-      `)}
-      ${(plan?.blockedReasons ?? []).map((obstacle) => html`
-        <div class="advice" key=${obstacle.text}>
-          <${Icon} name="error" />
-          <div>${obstacle.text}</div>
-        </div>
-      `)}
+      ${plan && html`<${RebootPlan} plan=${plan} />`}
+    <//>
+  `;
+}
+
+/**
+ * Servers with the same updates share one list.
+ * @param {{ servers: API.ServerUpdates[] }} props
+ */
+function UpdateLists({ servers }) {
+  const keys = servers.map(({ packages }) => JSON.stringify(packages));
+  const names = (/** @type {number} */ place) => servers.filter((_, other) => keys[other] === keys[place]).map(({ server }) => server);
+  return servers.map(({ server, packages }, place) => keys.indexOf(keys[place]) === place && html`
+    <div key=${server}>
+      <h3>${names(place).join(", ")}: ${packages.length ? count(packages.length, "update") : "no updates"}</h3>
+      ${packages.length > 0 && html`
+        <ul class="names">
+          ${packages.map(({ name, version, installedVersion }) => html`
+            <li key=${name}>${name} <span>${installedVersion ?? "(new)"} → ${version}</span></li>
+          `)}
+        </ul>
+      `}
+    </div>
+  `);
+}
+
+/**
+ * Before an update: it begins a check, and shows the lists of that check and the plan of the reboot.
+ * @param {{ name?: string, view: PoolView, onClose: () => void }} props `name` chooses one server
+ */
+export function UpdateDialog({ name, view, onClose }) {
+  const [reboot, setReboot] = useState(true);
+  const [shutDown, setShutDown] = useState(false);
+  const begun = useReading(() => request("POST", "/pool/updates/check", { body: { servers: name ? [name] : undefined } }), `${name}`);
+  const check = begun.value && (view.tasks.get(begun.value.task.id) ?? begun.value.task);
+  const isDone = check?.status === "done";
+  const lists = useReading(async (signal) => (isDone ? get("/pool/updates", undefined, signal) : undefined), `${isDone}`);
+  const { value: plan, problem } = useReading(
+    (signal) => get("/pool/reboot", { ...(name && { servers: name }), shutDown: flag(shutDown) }, signal),
+    `${name} ${shutDown}`,
+  );
+  const servers = lists.value && lists.value.check === check?.id ? lists.value.servers : [];
+  const hasUpdates = servers.some(({ packages }) => packages.length > 0);
+  const due = servers.filter(({ needsReboot }) => needsReboot).map(({ server }) => server);
+  const hasWork = hasUpdates || due.length > 0;
+  return html`
+    <${Confirmation}
+      action="update-servers"
+      names=${[name ?? ""]}
+      title=${name ? `Update server ${name}?` : "Update one server after the other?"}
+      isDisabled=${reboot ? !hasWork || plan?.blockedReasons.length !== 0 : !hasUpdates}
+      onClose=${onClose}
+      onSubmit=${() => check && request("POST", "/pool/updates", { body: { check: check.id, reboot, shutDown: reboot && shutDown } })}>
+      <${ProblemBox} problem=${begun.problem ?? lists.problem ?? problem} />
+      ${check && !isDone && html`<p role="status">${withRemedy(check.cause, check.remedy)}</p>`}
+      ${lists.value && !servers.length && html`<p role="alert">Somebody else has begun a check or an update meanwhile. Check again.</p>`}
+      <${UpdateLists} servers=${servers} />
+      ${due.length > 0 && html`<p>A reboot is needed already: ${due.join(", ")}.</p>`}
+      ${hasWork && html`<${Check} label="Reboot afterwards, if needed" checked=${reboot} onChange=${() => setReboot(!reboot)} />`}
+      ${hasWork && reboot && html`
+        <${Check}
+          label="Shut down the machines that cannot migrate, and start them again"
+          checked=${shutDown}
+          onChange=${() => setShutDown(!shutDown)}
+        />
+        ${plan && html`<${RebootPlan} plan=${plan} />`}
+        ${Boolean(plan?.blockedReasons.length) && html`<p class="note">You can install the updates without the reboot.</p>`}
+      `}
     <//>
   `;
 }
@@ -129,13 +201,13 @@ export function RebootDialog({ name, onClose }) {
 export const SERVER_TASKS = new Set(["evacuate", "return", "shut-down-server"]);
 
 /**
- * The newest task of the rolling reboot, and that of a server, while it runs or if it has failed within the last hour.
+ * The newest rolling reboot or update, and the newest task of a server, while it runs or if it has failed within the last hour.
  * @param {{ view: PoolView, name?: string, mayChange: boolean }} props
  */
 export function MaintenanceTasks({ view, name, mayChange }) {
   const tasks = view.once("tasks by number", () => [...view.tasks.values()].sort((a, b) => b.id - a.id));
   const shown = [
-    tasks.find((task) => task.kind === "reboot-pool"),
+    tasks.find((task) => task.kind === "reboot-pool" || task.kind === "update-pool"),
     tasks.find((task) => SERVER_TASKS.has(task.kind) && task.target === name),
   ].filter(Boolean).filter(({ status, endedAt }) =>
     status === "running" || (status === "failed" && endedAt && Date.now() - Date.parse(endedAt) < 3_600_000));

@@ -216,6 +216,7 @@ export const COMMANDS = [
   { title: "Rules", also: "affinity", page: "servers?tab=rules" },
   { title: "Failures", also: "failover capacity", page: "servers?tab=failures" },
   { title: "Balance", also: "load", page: "servers?tab=balance", when: ({ account }) => account?.seesWholePool },
+  { button: "Check for updates", also: "patch upgrade packages", page: "servers", role: "manager" },
   { button: "Rolling reboot", also: "patch servers", page: "servers", role: "manager" },
   { button: "New rule", page: "servers?tab=rules", role: "manager" },
   { title: "Repositories", page: "storage" },

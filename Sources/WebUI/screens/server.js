@@ -14,7 +14,7 @@ import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
-import { MaintenanceDialog, MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
+import { MaintenanceDialog, MaintenanceTasks, RebootDialog, UpdateDialog } from "../components/maintenance.js";
 import { MemoryBar } from "../components/picture.js";
 import { FenceDialog, leaseNote } from "../components/protection.js";
 import { RemedyButton } from "../components/remedy.js";
@@ -207,6 +207,7 @@ export function ServerScreen({ name }) {
           items=${[
             ["Rename", "edit", () => setDialog("rename")],
             Boolean(server.lease?.protectedMachines) && menuItem("fence", () => setDialog("fence")),
+            server.isReachable && menuItem("update-servers", () => setDialog("update")),
             server.isReachable && menuItem("reboot-servers", () => setDialog("reboot")),
             !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),
@@ -252,6 +253,7 @@ export function ServerScreen({ name }) {
     </section>
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
+    ${dialog === "update" && html`<${UpdateDialog} name=${name} view=${view} onClose=${() => setDialog(null)} />`}
     ${dialog === "reboot" && html`<${RebootDialog} name=${name} onClose=${() => setDialog(null)} />`}
     ${dialog === "rename" && html`<${RenameDialog} name=${name} list="/ui/servers" send=${rename} onClose=${() => setDialog(null)} />`}
     ${dialog === "fence" && html`<${FenceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}

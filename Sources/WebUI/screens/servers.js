@@ -10,7 +10,7 @@ import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/ba
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
-import { MaintenanceTasks, RebootDialog } from "../components/maintenance.js";
+import { MaintenanceTasks, RebootDialog, UpdateDialog } from "../components/maintenance.js";
 import { Meter, Table } from "../components/table.js";
 import { Balance, Failures } from "./capacity.js";
 import { PoolDevices } from "./passthrough.js";
@@ -190,15 +190,18 @@ export function ServersScreen() {
   const view = usePool();
   const session = useSession();
   const broken = view.list("rules").filter((rule) => rule.broken.length).length;
+  const [isUpdating, setIsUpdating] = useState(false);
   const [isRebooting, setIsRebooting] = useState(false);
   const mayChange = mayAct(session, "manager") && !view.blockedReason;
   return html`
     <${Heading}
       title="Servers"
       note=${view.pool && `${count(view.servers.size, "server")}, ${size(view.pool.free.memoryMiB)} free`}>
+      ${mayChange && html`<${Button} icon="download" onClick=${() => setIsUpdating(true)}>Check for updates<//>`}
       ${mayChange && html`<${Button} icon="reboot" onClick=${() => setIsRebooting(true)}>Rolling reboot<//>`}
     <//>
     <${MaintenanceTasks} view=${view} mayChange=${mayChange} />
+    ${isUpdating && html`<${UpdateDialog} view=${view} onClose=${() => setIsUpdating(false)} />`}
     ${isRebooting && html`<${RebootDialog} onClose=${() => setIsRebooting(false)} />`}
     <${Tabs}
       label="Servers and rules"

@@ -35,6 +35,8 @@ const CANCELLABLE = new Set([
   "export",
   "create-template",
   "reboot-pool",
+  "check-updates",
+  "update-pool",
   "balance",
   ...SERVER_TASKS,
 ]);
@@ -46,7 +48,7 @@ const TABS = { disk: "disks", iso: "images", package: "templates" };
  * @param {API.Task} task @param {PoolView} view
  */
 export function pageOf(task, view) {
-  if (task.kind === "reboot-pool" || task.kind === "balance") return "/ui/servers";
+  if (["reboot-pool", "check-updates", "update-pool", "balance"].includes(task.kind)) return "/ui/servers";
   if (SERVER_TASKS.has(task.kind)) return view.named("servers", task.target) && `/ui/servers/${part(task.target)}`;
   if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
   if (task.kind.endsWith("-template")) return "/ui/storage?tab=templates";

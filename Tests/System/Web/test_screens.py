@@ -89,6 +89,24 @@ def test_a_rolling_reboot_shows_its_plan_first(tab):
     screen.check()
 
 
+def test_an_update_shows_its_list_first_and_installs_it(tab, pool):
+    folder = pool.file.parent / "bravo"
+    (folder / "updates").write_text("openssl 3.5.4-1 3.5.1-1\n")
+    screen = tab()
+    page = screen.open("servers")
+    page.get_by_role("button", name="Check for updates").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog.get_by_role("heading", name="bravo: 1 update")).to_be_visible()
+    expect(dialog).to_contain_text("3.5.1-1 → 3.5.4-1")
+    assert (folder / "updates").exists()
+    dialog.get_by_label("Reboot afterwards").uncheck()
+    dialog.get_by_role("button", name="Update", exact=True).click()
+    expect(page.get_by_text("Reboot needed")).to_be_visible()
+    (folder / "reboot-required").unlink()
+    expect(page.get_by_text("Reboot needed")).to_be_hidden(timeout=30_000)
+    screen.check()
+
+
 def test_a_renamed_server_keeps_its_machines(tab, pool):
     name = json.loads(pool.run("vm", "show", "web01", "-o", "json"))["server"]
     machines = tab().open("vms")
