@@ -22,6 +22,20 @@ package struct PackageManager: Sendable {
         }
     }
 
+    /// The reason why the server must not reboot now: it may not come back with a half-installed kernel. Nil if there is none.
+    func obstacleToReboot() async -> String? {
+        do throws(CallEnd) {
+            return try await threads.run(timeout: .seconds(60), slowness: .seconds(60), onSlow: { _ in }) { () -> String? in
+                // A server without our package has no script.
+                let result = ChildProgram(path: Self.script, arguments: ["may-reboot"]).run(check: {}) { _ in }
+                guard case .success(let end) = result, end.status != 0 else { return nil }
+                return end.errors.withoutOuterSpaces
+            }
+        } catch {
+            return "The package manager does not answer."
+        }
+    }
+
     /// Reads lines with a name, the new version, and the installed version if there is one.
     package static func list(from text: String) -> UpdateOutcome {
         var packages: [PackageUpdate] = []

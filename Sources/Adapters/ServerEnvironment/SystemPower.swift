@@ -17,6 +17,7 @@ package struct SystemPower: PowerPort {
         guard ServiceManager.isPresent else {
             return "The agent does not run as a service of systemd. Start it with `systemctl enable --now ovm-agent`."
         }
+        if let obstacle = await packages.obstacleToReboot() { return obstacle }
         guard let end = await systemctl("reboot", timeout: .seconds(60)) else { return "`systemctl reboot` did not start, or did not end." }
         return end.status == 0 ? nil : "`systemctl reboot` ended with status \(end.status). \(end.errors.withoutOuterSpaces)"
     }

@@ -90,5 +90,6 @@ struct MaintenanceRouteTests {
         #expect(lists.check == check)
         #expect(lists.servers.flatMap(\.packages) == [PackageUpdateDocument(name: "xen", version: "2", installedVersion: "1")])
         #expect(statuses == [409, 409, 202])
+        #expect(try await scene.send("POST", "/v1/pool/updates", #"{"check":1,"reboot":false,"shutDown":true}"#).status == 400)
     }
 }

@@ -10,6 +10,7 @@ extension Message {
     package static let packageManagerIsLate = Message(code: "package-manager-is-late")
     package static let rebootAfterUpdateRefused = Message(code: "reboot-after-update-refused")
     package static let serverWasUpdated = Message(code: "server-was-updated")
+    package static let shutDownNeedsReboot = Message(code: "shut-down-needs-reboot")
     package static let updateListIsGone = Message(code: "update-list-is-gone")
     package static let updateLosesMajority = Message(code: "update-loses-majority")
     package static let updateStopped = Message(code: "update-stopped")

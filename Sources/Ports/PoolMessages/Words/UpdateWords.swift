@@ -30,6 +30,7 @@ enum UpdateWords {
         reboot[: `ovm pool update --no-reboot`].
         """,
         .serverWasUpdated: "Server {server} has installed {count>1?{count} updates|1 update}: {names}{count>10?, ...}.",
+        .shutDownNeedsReboot: "An update shuts virtual machines down only for a reboot. => Leave out `shutDown`, or allow the reboot.",
         .updateListIsGone: """
         The pool has no list of updates from task {task}. Only the newest successful check counts, and only for one update. => Check for \
         updates again[: `ovm pool update`].

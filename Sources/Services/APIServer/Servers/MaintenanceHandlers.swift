@@ -82,6 +82,9 @@ struct MaintenanceHandlers: Handlers {
         let wish = PoolUpdate(
             check: TaskID(wanted.check), mayReboot: wanted.reboot ?? true, mayShutDown: options.mayShutDown,
             timeoutSeconds: options.timeoutSeconds)
+        guard wish.mayReboot || !wish.mayShutDown else {
+            throw APIRefusal(PoolRefusal(.invalidValue, .shutDownNeedsReboot))
+        }
         if wish.mayReboot, try await callers.caller(of: request).role >= .manager {
             let (state, context) = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in (state, context) }
                 .document
