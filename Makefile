@@ -2,12 +2,14 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all check format generate pictures deps pages build package simulate chaos bench instructions clean
+.PHONY: help demo test test-all check format generate pictures deps pages build package repository simulate chaos bench instructions clean
 .PHONY: bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 # Builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
 OPTIONS := --explicit-target-dependency-import-check error -debug-info-format $(or $(DEBUG_INFO),none)
+# The path of this folder must not reach the release program. Assertions in C have it, and so does the hash that Swift adds to each object.
+REPRODUCIBLE := -Xcc "-fmacro-prefix-map=$(CURDIR)=." -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen
 OVM := .build/release/ovm
 # The release of Debian on this computer. Its programs also run on a later release, but not on an earlier one.
 DEBIAN := $(shell . /etc/os-release && echo $$VERSION_ID)
@@ -76,6 +78,10 @@ package: deps pages ## Build ovm, ovm-witness and ovm-client for Debian 12 and 1
 	  lintian --fail-on error .build/packages/debian$$release/*.deb; \
 	done
 
+repository: ## Sign the result of `make package` as an apt repository, in .build/repository (KEY=fingerprint of a key in GnuPG)
+	@Deploy/install-packages.sh repository
+	@Deploy/make-repository.sh "$(KEY)" .build/packages .build/repository $(RELEASES)
+
 simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS=30)
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)
 
@@ -109,7 +115,7 @@ program: commit-header
 
 # The program contains Swift's libraries, so it runs without Swift.
 release: deps pages-if-possible commit-header
-	OVM_STATIC=1 swift build -c release --product ovm $(OPTIONS)
+	OVM_STATIC=1 swift build -c release --product ovm $(OPTIONS) $(REPRODUCIBLE)
 
 # `--build-tests` would also compile the C++ sources of protoc, which nothing here uses.
 test-program: deps commit-header

@@ -43,6 +43,7 @@ let xenHeaders: [SwiftSetting] =
 
 /// The products of other packages, by the names that modules use.
 let products: [String: Target.Dependency] = [
+    "Atomics": .product(name: "Atomics", package: "swift-atomics"),
     "DequeModule": .product(name: "DequeModule", package: "swift-collections"),
     "Logging": .product(name: "Logging", package: "swift-log"),
     "CoreMetrics": .product(name: "CoreMetrics", package: "swift-metrics"),
@@ -298,7 +299,7 @@ let executables: [Target] = [
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
-            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit",
+            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit", "Atomics",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
@@ -431,15 +432,18 @@ let chosenTests = testTargets.filter { Context.environment["OVM_TESTS"]?.split(s
 let package = Package(
     name: "ovm",
     products: [.executable(name: "ovm", targets: ["ovm", "CCommitText"])],
+    // The versions are exact, so that a later build of the same commit gives the same program.
     dependencies: [
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
-        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        // Only SwiftNIO uses it. The target ovm lists it, because SwiftPM would warn of an unused package.
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
         // Its default traits import Foundation, which links ICU.
-        .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0", traits: []),
+        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
     ],
     targets: core + ports + adapters + services + executables + chosenTests + fuzzTargets,
     swiftLanguageModes: [.v6]

@@ -40,11 +40,13 @@ case $purpose in
   model) packages=(spin gcc libc6-dev) ;;
   # For `make package`. mmdebstrap fetches the Xen headers of the other release.
   package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap "${firmware[@]}") ;;
+  # For `make repository`. apt-utils has apt-ftparchive.
+  repository) packages=(apt-utils gpg gpg-agent) ;;
   firmware) packages=("${firmware[@]}") ;;
   # For `make test-all SUITES=uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
   uefi) packages=("${firmware[@]}" grub-efi-amd64-bin mtools fdisk xorriso qemu-utils) ;;
   # For Tests/System/Server. grub-pc-bin has only files: it does not change how this computer boots.
-  servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
+  servers) packages=(apt-utils gpg gpg-agent systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
   # For `make test-all SUITES=cloud-init`.
   cloud-init) packages=(mmdebstrap debian-archive-keyring systemd qemu-system-x86 e2fsprogs iproute2 util-linux openssh-client xorriso) ;;
   # For `make test-all SUITES=cloud-writers`. pip compiles a library of cloudbase-init.
@@ -69,7 +71,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium chromium-headless-shell fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package repository firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

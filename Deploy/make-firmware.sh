@@ -64,7 +64,12 @@ prepare() {
 # Debian also removes the protocol for memory attributes, because older versions of shim and GRUB crash with it.
 compile() {
   make -C BaseTools/Source/C -j"$(nproc)" || return
-  env -u WORKSPACE -u EDK_TOOLS_PATH -u CONF_PATH PYTHON_COMMAND=python3 \
+  # Each build must give the same file. edk2 would draw random stack cookies, which everybody can read in the package anyway.
+  mkdir -p Build/OvmfXen/RELEASE_GCC5
+  echo "[$((0x7f0a0d00))]" >Build/OvmfXen/RELEASE_GCC5/StackCookieValues32.json
+  echo "[$((0x5c3e91b7ff0a0d00))]" >Build/OvmfXen/RELEASE_GCC5/StackCookieValues64.json
+  env -u WORKSPACE -u EDK_TOOLS_PATH -u CONF_PATH PYTHON_COMMAND=python3 PYTHONHASHSEED=0 LC_ALL=C.UTF-8 TZ=UTC \
+    SOURCE_DATE_EPOCH="$(stat -c %Y debian/changelog)" \
     bash -c 'options=("$@"); set --; . ./edksetup.sh && build "${options[@]}"' build \
     -a X64 -t GCC5 -b RELEASE -p OvmfPkg/OvmfXen.dsc -n "$(nproc)" -D NETWORK_ISCSI_ENABLE=FALSE --pcd PcdUninstallMemAttrProtocol=TRUE \
     --pcd "PcdFirmwareVersionString=L$version+ovm\\0"

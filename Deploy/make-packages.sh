@@ -9,6 +9,7 @@ set -euo pipefail
 program=$(realpath "${1:?PROGRAM}") release=${2:?RELEASE} folder=$(realpath -m "${3:?FOLDER}")
 cd "$(dirname "$0")/.."
 umask 022
+export LC_ALL=C.UTF-8
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -54,6 +55,9 @@ common_files() {
     ovm "$version" "$maintainer" "$(date -Ru -d "@$SOURCE_DATE_EPOCH")" | gzip -9n | put "usr/share/doc/$package/changelog.gz"
 }
 
+# du would also count the folders, whose sizes depend on the file system.
+installed_kibibytes() { find "$root" -name DEBIAN -prune -o -type f -printf '%s\n' | awk '{ sum += int(($1 + 1023) / 1024) } END { print sum }'; }
+
 server_files() {
   for unit in ovm-agent ovm-guests ovm-lease-holder; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
   put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
@@ -80,11 +84,14 @@ mkdir -p "$folder"
 for package in ovm ovm-witness ovm-client; do
   root=$work/$package
   common_files
+  [ $package = ovm-client ] || put usr/lib/ovm/update-packages 755 <Deploy/update-packages
   [ $package != ovm ] || server_files
   [ $package != ovm-witness ] || witness_files
-  (cd "$root" && find usr -type f | LC_ALL=C sort | xargs md5sum) | put DEBIAN/md5sums
-  sed -e "s|@VERSION@|$version|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$(du -sk --apparent-size --exclude=DEBIAN "$root" | cut -f1)|" \
+  (cd "$root" && find usr -type f | sort | xargs md5sum) | put DEBIAN/md5sums
+  sed -e "s|@VERSION@|$version|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$(installed_kibibytes)|" \
     -e "s/@LIBRARIES@/$libraries/; s|@LIBXL@|libxenmisc${xen#libxenlight.so.}|" "Deploy/debian/$package.control" | put DEBIAN/control
+  # dpkg-deb would keep a time before that of the commit.
+  find "$root" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
   # A pattern such as ovm_*.deb must find one file.
   rm -f "$folder/${package}_"*.deb
   dpkg-deb --root-owner-group -Zxz -z2 --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null

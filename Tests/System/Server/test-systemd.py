@@ -11,6 +11,7 @@ import sys
 import tempfile
 
 from servers import Container, Failure, expect, page, run, step, until
+from updates import test_updates
 
 # This unit takes the place of Xen's. It has the same name, so that the units of the package order themselves after it.
 XEN = """[Service]
@@ -56,10 +57,11 @@ def test_witness(server, witness, packages):
     (witness.root / "root/token").write_text(server.shell("ovm pool token create"))
     witness.shell(f"{install}; systemd-analyze verify --man=no ovm-agent.service; ovm pool join --witness <token")
     witness.shell("systemctl is-enabled ovm-agent; ovm vm show web01")
-    for command in "systemctl kill --signal=KILL ovm-agent", install:
-        former = witness.agent()
-        witness.shell(command)
-        until("the next agent", lambda: witness.agent() != former, pause=0.2)
+    former = witness.agent()
+    witness.shell("systemctl kill --signal=KILL ovm-agent")
+    until("the next agent", lambda: witness.agent() != former, pause=0.2)
+    with step(server.name, "ovm pool update refuses a tampered repository, and then replaces both agents"):
+        test_updates(server, witness, packages)
     expect(server.shell("ovm server ls").count("witness"), 1)
     server.shell(f"ovm server delete {witness.host}")
     until("the end of the agent", lambda: witness.shell("! systemctl is-active ovm-agent"), pause=0.2)
