@@ -50,6 +50,10 @@ common_files() {
   for file in $(find Deploy/ansible -type f -not -name '*.pyc'); do
     put "usr/share/ansible/collections/${file#Deploy/ansible/}" <"$file"
   done
+  put usr/share/ovm/terraform/install.sh 755 <Deploy/terraform/install.sh
+  for file in Deploy/terraform/provider/*.py; do
+    put "usr/share/ovm/${file#Deploy/}" <"$file"
+  done
   put "usr/share/doc/$package/copyright" <Deploy/debian/copyright
   printf '%s (%s) stable; urgency=medium\n\n  * See /usr/share/doc/ovm/CHANGELOG.md.\n\n -- %s  %s\n' \
     ovm "$version" "$maintainer" "$(date -Ru -d "@$SOURCE_DATE_EPOCH")" | gzip -9n | put "usr/share/doc/$package/changelog.gz"

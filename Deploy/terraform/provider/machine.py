@@ -1,0 +1,316 @@
+"""The virtual machine. No change replaces it, because a new machine would have new disks."""
+
+import re
+
+from tf.types import Unknown
+
+from client import Failure, path
+from fields import FLAG, LIST, MAP, NUMBER, SET, TEXT, Field, ObjectList, firewall_rule, given, with_short_addresses
+from lifecycle import PoolObject, body, values
+
+# The pool moves an omitted limit with the size. So the state must tell it from a chosen one.
+LIMITS = [
+    Field("max_memory_mib", NUMBER, "maximumMemoryMiB", computed=False),
+    Field("max_vcpus", NUMBER, "maximumVirtualCPUs", computed=False),
+]
+HARDWARE = [*LIMITS, Field("firmware", TEXT, "firmware"), Field("cpu", TEXT, "cpu"), Field("os", TEXT, "os")]
+SETTINGS = [
+    Field("name", TEXT, "name", required=True),
+    Field("description", TEXT, "description"),
+    Field("memory_mib", NUMBER, "memoryMiB"),
+    Field("vcpus", NUMBER, "virtualCPUs"),
+    Field("autostart", FLAG, "autostart"),
+    Field("start_order", NUMBER, "startOrder"),
+    Field("protect", TEXT, "protect"),
+    Field("preferred_servers", SET, "preferredServers"),
+    *HARDWARE,
+]
+ORIGIN = [Field("template", TEXT, "template", computed=False), Field("repository", TEXT, "repository", computed=False)]
+ACCESS = [Field("group", TEXT, "group"), Field("firewall", SET, "firewall", firewall_rule)]
+SECRETS = [
+    Field("user_data", TEXT, "userData", computed=False, sensitive=True),
+    Field("network_config", TEXT, "networkConfig", computed=False, sensitive=True),
+]
+CLOUD_INIT = [
+    Field("ssh_keys", SET, "keys", lambda text: " ".join(text.split())),
+    Field("user", TEXT, "user"),
+    Field("hostname", TEXT, "hostName"),
+    Field("dns", LIST, "nameServers", with_short_addresses),
+    Field("search_domains", LIST, "searchDomains"),
+    *SECRETS,
+]
+OUTPUTS = [Field("address", optional=False), Field("addresses", LIST, optional=False), Field("mac_addresses", LIST, optional=False)]
+
+
+def is_running(machine):
+    """A paused or suspended guest counts as running, so that the provider leaves it alone."""
+    return machine["status"] not in ("PoweredOff", "Error")
+
+
+def cloud_init(wanted):
+    request = body(CLOUD_INIT, wanted)
+    return request | ({"keys": [key.strip() for key in request["keys"]]} if "keys" in request else {})
+
+
+def addressing(interface):
+    return given({key: interface[key] for key in ("addresses", "gateways")})
+
+
+def described_interface(present, wanted):
+    """The wanted addresses stand if the interface has them. They can omit the prefix length, and one IP version."""
+    described = {"network": present["bridge"]}
+    for key in ("addresses", "gateways"):
+        found = present.get(key, [])
+        spellings = {with_short_addresses(form) for text in found for form in (text, text.partition("/")[0])}
+        described[key] = wanted.get(key) if all(with_short_addresses(text) in spellings for text in wanted.get(key) or []) else found
+    return described
+
+
+def needing_stop(machine, new):
+    """The names of the new values that a running machine cannot take."""
+    needs = machine["requirements"]
+    present = values(HARDWARE, machine | needs)
+    names = [name for name, value in present.items() if new.get(name, value) != value]
+    if "memory_mib" in new and not needs["memoryMiB"] / 2 <= new["memory_mib"] <= needs["maximumMemoryMiB"]:
+        names.append("memory_mib")
+    if new.get("vcpus", 0) > needs["maximumVirtualCPUs"]:
+        names.append("vcpus")
+    if "cloudInit" not in machine:
+        names += [field.name for field in CLOUD_INIT if field.name in new]
+    return names
+
+
+class Machine(PoolObject):
+    NAME = "vm"
+    FIELDS = [
+        Field("id", optional=False),
+        Field("number", NUMBER, optional=False),
+        *SETTINGS, *ORIGIN, *ACCESS, *CLOUD_INIT, *OUTPUTS,
+        Field("disks_mib", ["list", NUMBER]),
+        Field("attached_disks", MAP),
+        ObjectList(
+            "interfaces", Field("network", required=True), Field("addresses", SET, computed=False), Field("gateways", SET, computed=False)),
+        Field("tags", MAP),
+        Field("running", FLAG, default=True),
+        Field("allow_restart", FLAG, computed=False),
+        Field("force_stop_after_seconds", NUMBER, computed=False),
+        Field("wait_for_address", FLAG, computed=False),
+        Field("delete_disks", FLAG, computed=False),
+    ]
+
+    def target(self, document, *more):
+        return path("vms", document["uuid"], *more)
+
+    # Reading
+
+    def fetch(self, state):
+        machine = self.api.find(path("vms", state["id"] or state["name"]))
+        # Each user can give a new machine the UUID of a deleted one. That machine must not get its secrets and its disks.
+        if machine and state["number"] not in (None, machine["id"]):
+            raise Failure(
+                f"The machine was deleted, and the newer machine {machine['name']} has its UUID. Run `tofu state rm` for the resource. "
+                "If the newer machine is yours, for example after a restore, import it.")
+        return machine
+
+    def describe(self, document, state):
+        guest = document.get("cloudInit", {})
+        own, attached = self._disks(document)
+        wanted = dict(enumerate(state["interfaces"] or []))
+        # A guest chooses the addresses that the pool sees. It could send a provisioner to another computer.
+        addresses = document.get("addresses" if state["wait_for_address"] else "fixedAddresses", [])
+        present = values(SETTINGS + ACCESS, document | document["requirements"]) | values(CLOUD_INIT, guest)
+        for field in SECRETS:
+            # The pool shows only the size of a secret.
+            size = guest.get(f"{field.key}Bytes", 0)
+            known = state[field.name] or ""
+            present[field.name] = known if len(known.encode()) == size else f"{size} other bytes"
+        return present | {
+            "id": document["uuid"],
+            "number": document["id"],
+            "description": document.get("description", ""),
+            "protect": document["protection"]["setting"],
+            "disks_mib": [volume["sizeMiB"] for volume in own],
+            "attached_disks": attached,
+            "interfaces": [described_interface(each, wanted.get(index, {})) for index, each in enumerate(document["interfaces"])],
+            "tags": self._tags(document),
+            "running": is_running(document),
+            "address": next(iter(addresses), None),
+            "addresses": addresses,
+            "mac_addresses": [each["mac"] for each in document["interfaces"]],
+        }
+
+    def _disks(self, machine):
+        """Returns the volumes that were made with the machine, and the names of its other volumes by their devices."""
+        volumes = {volume["path"]: volume for volume in self.api.all("volumes", "volumes", vm=machine["uuid"], kind="disk")}
+        disks = {disk["device"]: volumes[disk["path"]] for disk in machine["disks"] if disk.get("path") in volumes}
+        own = [volume for volume in disks.values() if volume.get("madeWith") == machine["name"]]
+        return own, {device: volume["name"] for device, volume in disks.items() if volume not in own}
+
+    def _tags(self, machine):
+        """The document of the machine has only the beginning of its tags."""
+        return {tag["key"]: tag["value"] for tag in self.api.all(self.target(machine, "tags"), "tags")} if machine["tagCount"] else {}
+
+    # Planning
+
+    def validate(self, diags, type_name, config):
+        """These names become a part of a longer text, where a comma or an equals sign would begin another setting."""
+        super().validate(diags, type_name, config)
+        known = given(config)
+        networks = [each["network"] for each in known.get("interfaces", []) if each]
+        for name in [*known.get("tags", {}), *known.get("attached_disks", {}), *networks]:
+            if not re.fullmatch(r"[A-Za-z0-9._/-]+", name or ""):
+                diags.add_error(f'"{name}" is no valid name', "Use only letters, digits and the signs . _ - /")
+
+    def review(self, current, planned):
+        new = {name: value for name, value in given(planned).items() if value != current[name]}
+        for field in ORIGIN:
+            # The pool does not record the origin, so an imported machine has none.
+            if field.name in new and current[field.name] is not None:
+                raise Failure(
+                    f"`{field.name}` applies only to a new machine. Set it to \"{current[field.name]}\" again, or omit it. "
+                    "To replace the machine and its disks, run `tofu taint` for it.")
+        if "disks_mib" in new:
+            self._check_sizes(current["disks_mib"], new["disks_mib"])
+        if names := self._needing_restart(self.existing(current), new, planned):
+            self.api.warn(f"The machine will be shut down and started again, to change {names}.")
+        causes = ["interfaces", "wait_for_address", *(["running"] if planned["wait_for_address"] else [])]
+        if any(planned[name] != current[name] for name in causes):
+            planned |= {field.name: Unknown for field in OUTPUTS}
+
+    @staticmethod
+    def _check_sizes(present, wanted):
+        if len(present) != len(wanted) or any(new < old for old, new in zip(present, wanted)):
+            raise Failure(
+                f"The machine's own disks have the sizes {present}, and can only grow. Correct `disks_mib`. "
+                "For a further disk, use `ovm_disk` and `attached_disks`.")
+
+    @staticmethod
+    def _needing_restart(machine, new, planned):
+        if not is_running(machine) or planned["running"] is False:
+            return ""
+        names = ", ".join(f"`{name}`" for name in needing_stop(machine, new))
+        if names and not planned["allow_restart"]:
+            raise Failure(f"The machine must be off for this change of {names}. Set `allow_restart = true`, or `running = false`.")
+        return names
+
+    # Changing
+
+    def make(self, wanted):
+        request = body(SETTINGS + ORIGIN + ACCESS, wanted)
+        request["tags"] = [f"{key}={value}" for key, value in wanted.get("tags", {}).items()]
+        if "disks_mib" in wanted:
+            request["disks"] = [{"sizeMiB": size} for size in wanted["disks_mib"]]
+            copies = self.api.get(path("templates", wanted["template"]))["disks"] if "template" in wanted else []
+            if len(copies) > len(request["disks"]):
+                raise Failure(f"`disks_mib` needs a size for each of the template's {len(copies)} disks. Add the sizes, or omit it.")
+        if "interfaces" in wanted:
+            request["networks"] = [each["network"] for each in wanted["interfaces"]]
+            request["interfaces"] = [addressing(each) for each in wanted["interfaces"]]
+        if guest := cloud_init(wanted):
+            request["cloudInit"] = guest
+        self._made = self.api.write("POST", "vms", request)
+        for note in self._made.get("notes", []):
+            self.api.warn(note)
+        return {"id": self._made["machine"]["uuid"], "number": self._made["machine"]["id"]}
+
+    def complete(self, state):
+        if "task" in self._made:
+            self.api.finish(self._made["task"])
+        self.converge(state, given(state), state)
+
+    def change(self, document, new, planned):
+        restarts = self._needing_restart(document, new, planned)
+        stops = restarts or new.get("running") is False
+        if stops:
+            self._stop(document, planned)
+        try:
+            self._change_settings(document, new, planned, is_off=stops or not is_running(document))
+        except Failure as failure:
+            # A refused change must not leave the guest off.
+            if restarts:
+                try:
+                    self._start(document)
+                except Failure as second:
+                    raise Failure(f"{failure}\n{second}") from None
+            raise
+        if restarts or new.get("running"):
+            self._start(document)
+        if planned["wait_for_address"] and planned["running"]:
+            self.api.until(
+                lambda: self.api.get(self.target(document)).get("addresses"),
+                f"The guest has no address. Look at its console: `ovm vm console {planned['name']}`.")
+
+    def _start(self, machine):
+        self.api.write("POST", self.target(machine, "start"))
+
+    def _stop(self, machine, state):
+        if machine["status"] == "Suspended":
+            raise Failure(f"The machine is suspended, so its guest cannot shut down. Run `ovm vm resume {machine['name']}`.")
+        self.api.write("POST", self.target(machine, "stop"), given({"timeoutSeconds": state["force_stop_after_seconds"]}))
+
+    def _change_settings(self, machine, new, planned, is_off):
+        # The group decides which networks and disks the machine may use. The firewall must be ready before a new interface.
+        if "group" in new:
+            self.api.write("POST", self.target(machine, "assign"), {"group": new["group"]})
+        if "firewall" in new:
+            self.api.write("PATCH", self.target(machine, "firewall"), {"clear": True, "add": new["firewall"]})
+        if "interfaces" in new:
+            self._change_interfaces(machine, new["interfaces"])
+        if "disks_mib" in new or "attached_disks" in new:
+            self._change_disks(machine, new)
+        if request := body(SETTINGS, new):
+            self.api.write("PATCH", self.target(machine), request | (body(LIMITS, given(planned)) if is_off else {}))
+        if request := cloud_init(new):
+            self.api.write("PATCH", self.target(machine, "cloud-init"), request)
+            if not is_off:
+                self.api.warn("The guest reads the new cloud-init settings at its next boot.")
+        if "tags" in new:
+            present = self._tags(machine)
+            for key, value in sorted(new["tags"].items() - present.items()):
+                self.api.write("PUT", self.target(machine, "tags", key), value)
+            for key in sorted(present.keys() - new["tags"].keys()):
+                self.api.write("DELETE", self.target(machine, "tags", key))
+
+    def _change_interfaces(self, machine, wanted):
+        present = machine["interfaces"]
+        for old in present[len(wanted):]:
+            self.api.write("DELETE", self.target(machine, "interfaces", old["mac"]))
+        for old, new in zip(present, wanted):
+            target = self.target(machine, "interfaces", old["mac"])
+            if old["bridge"] != new["network"]:
+                self.api.write("PATCH", target, {"network": new["network"]})
+            if addressing(new) and (described_interface(old, new) != new or [] in new.values()):
+                self.api.write("PATCH", target, addressing(new))
+        for new in wanted[len(present):]:
+            request = {"interface": f"bridge={new['network']}", "settings": addressing(new)}
+            self.api.write("POST", self.target(machine, "interfaces"), request)
+
+    def _change_disks(self, machine, new):
+        own, attached = self._disks(machine)
+        if "disks_mib" in new:
+            self._check_sizes([volume["sizeMiB"] for volume in own], new["disks_mib"])
+            for volume, size in zip(own, new["disks_mib"]):
+                if size != volume["sizeMiB"]:
+                    self.api.write("PATCH", path("volumes", volume["name"]), {"sizeMiB": size})
+        wanted = new.get("attached_disks", attached)
+        # A wrong name must fail before a disk is detached.
+        added = {device: self.api.get(path("volumes", name))["path"] for device, name in sorted(wanted.items() - attached.items())}
+        for device, _ in sorted(attached.items() - wanted.items()):
+            self.api.write("DELETE", self.target(machine, "disks", device))
+        for device, place in added.items():
+            self.api.write("POST", self.target(machine, "disks"), {"disk": f"{place},raw,{device},w"})
+
+    def remove(self, document, state):
+        name = document["name"]
+        # The pool would refuse only after the guest was shut down.
+        if document["isLocked"]:
+            raise Failure(f"The machine is locked. Run `ovm vm unlock {name}`.")
+        if not state["delete_disks"] and any(self.api.all("snapshots", "snapshots", vm=document["uuid"])):
+            raise Failure(f"The machine has snapshots. If you no longer need them, run `ovm snapshot delete {name} SNAPSHOT` for each.")
+        own, _ = self._disks(document)
+        if "delete" not in document["operations"] and document["status"] != "PoweredOff":
+            self._stop(document, state)
+        self.api.write("DELETE", self.target(document) + ("?disks=true" if state["delete_disks"] else ""))
+        if own and not state["delete_disks"]:
+            names = " ".join(volume["name"] for volume in own)
+            self.api.warn(f"The machine's disks stay in the pool. If you no longer need their data, run `ovm disk delete {names}`.")

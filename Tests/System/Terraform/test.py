@@ -1,0 +1,297 @@
+#!/usr/bin/env python3
+"""test.py OVM TOOLS [TEST...]: tests Deploy/terraform with TOOLS/conda/bin/tofu, against a demonstration pool.
+
+TOOLS is also the home folder, so the libraries of the provider stay there for the next run.
+"""
+
+import json
+import os
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+OVM = Path(sys.argv.pop(1)).resolve()
+TOOLS = Path(sys.argv.pop(1)).resolve()
+TOFU = TOOLS / "conda/bin/tofu"
+FOLDER = Path(tempfile.mkdtemp(prefix="ovm-terraform-"))
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMYcuxBIHDIKi2eEeq5V1NLG0EwH6qb74QuKR8kWTQB8 anna"
+ANNA = FOLDER / "anna.json"
+MANUAL = (ROOT / "docs/how-to/terraform.md").read_text()
+SMALL = dict(memory_mib=64, interfaces=[])
+
+
+def run(*arguments, status=0):
+    done = subprocess.run(arguments, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+    if done.returncode != status:
+        raise AssertionError(f"{arguments} has ended with {done.returncode}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}")
+    return " ".join(done.stderr.split()) if status else done.stdout
+
+
+def ovm(line, *more):
+    return run(OVM, *line.split(), *more)
+
+
+def read(line):
+    return json.loads(ovm(f"{line} --fresh -o json"))
+
+
+def names(noun):
+    return ovm(f"{noun} ls --fresh -o name").split()
+
+
+def setUpModule():
+    unittest.addModuleCleanup(shutil.rmtree, FOLDER)
+    unittest.addModuleCleanup(ovm, f"pool demo --dir {FOLDER}/pool --stop")
+    # pip finds the user's settings there.
+    os.environ.setdefault("XDG_CONFIG_HOME", str(Path.home() / ".config"))
+    os.environ.update(HOME=str(TOOLS), OVM_POOL=f"{FOLDER}/pool/pool.json", TF_CLI_ARGS="-no-color", TF_INPUT="0")
+    run(ROOT / "Deploy/terraform/install.sh")
+    del os.environ["XDG_CONFIG_HOME"]
+    (TOOLS / ".ssh").mkdir(exist_ok=True)
+    (TOOLS / ".ssh/id_ed25519.pub").write_text(KEY + "\n")
+    (FOLDER / "backups").mkdir()
+    ovm(f"pool demo --small --without-holders --detach --dir {FOLDER}/pool")
+    ovm(f"backup target create nas {FOLDER}/backups --sheet {FOLDER}/sheet")
+    ovm("group create shop")
+    ovm("template approve linux")
+    ovm("network create inner --private --everyone --range 10.9.0.0/24 --range fd00:9::/64")
+    ovm("account create anna --role user --group shop --pool-file", ANNA)
+
+
+class Project(unittest.TestCase):
+    """Each test has its own folder of OpenTofu."""
+
+    def setUp(self):
+        self.folder = Path(tempfile.mkdtemp(dir=FOLDER))
+        self.provider = {}
+        self.write()
+        self.tofu("init")
+
+    def write(self, **resources):
+        """Each resource is named `it`."""
+        content = dict(terraform=dict(required_providers=dict(ovm=dict(source="ovm.invalid/ovm/ovm"))), provider=dict(ovm=self.provider))
+        if resources:
+            content["resource"] = {f"ovm_{kind}": dict(it=values) for kind, values in resources.items()}
+        (self.folder / "main.tf.json").write_text(json.dumps(content))
+
+    def tofu(self, line, status=0):
+        return run(TOFU, f"-chdir={self.folder}", *line.split(), status=status)
+
+    def apply(self, counts, **resources):
+        """Expects the numbers of added, changed and destroyed resources, and then an empty plan."""
+        if resources:
+            self.write(**resources)
+        output = self.tofu("apply -auto-approve -parallelism=20")
+        self.assertIn("{} added, {} changed, {} destroyed".format(*counts), output)
+        self.tofu("plan -detailed-exitcode")
+        return output
+
+    def refuse(self, line, words, **resources):
+        if resources:
+            self.write(**resources)
+        self.assertIn(words, self.tofu(line, status=1))
+
+    def state(self, kind):
+        resources = json.loads((self.folder / "terraform.tfstate").read_text())["resources"]
+        return next(each for each in resources if each["type"] == f"ovm_{kind}")["instances"][0]["attributes"]
+
+    def use_servers(self, change):
+        content = json.loads(ANNA.read_text())
+        path = self.folder / "pool.json"
+        path.touch(0o600)
+        path.write_text(json.dumps(content | dict(servers=change(content["servers"]))))
+        self.provider["pool"] = str(path)
+
+
+class Fleet(Project):
+    def test_twenty_machines_of_the_manual_are_made_repaired_and_destroyed(self):
+        text = re.search(r"```hcl\n(.*?)```", MANUAL, re.DOTALL)[1]
+        (self.folder / "main.tf.json").unlink()
+        (self.folder / "main.tf").write_text(text.replace("debian12", "linux").replace("= 2\n", "= 20\n").replace("2048", "128"))
+
+        self.apply((24, 0, 0))
+        made = {machine["name"]: machine for machine in read("vm ls portal*")["machines"]}
+        self.assertEqual([machine["status"] for machine in made.values()], ["Running"] * 20)
+        self.assertEqual(json.loads(self.tofu("output -json addresses")), [made[f"portal{index}"]["addresses"][0] for index in range(20)])
+
+        for line in (
+            "vm rename portal0 elsewhere", "vm tag set portal1 more x", "vm firewall portal2 --clear", "vm set portal3 --memory 96M",
+            "vm stop portal4", "vm delete portal4 --disks", "rule delete portal-apart", "network set portal --range 10.8.0.0/24",
+        ):
+            ovm(line)
+        self.apply((2, 6, 0))
+        self.assertEqual(read("vm show portal0")["uuid"], made["portal0"]["uuid"])
+        self.assertEqual(read("vm show portal1")["tags"], dict(role="portal"))
+        self.assertEqual(read("vm show portal2")["firewall"], ["tcp:22", "tcp:443"])
+        self.assertEqual(read("vm show portal3")["requirements"]["memoryMiB"], 128)
+        self.assertIn(sorted(made), [plan["machines"] for plan in read("backup plan ls")["plans"]])
+
+        self.tofu("destroy -auto-approve")
+        for noun in ("vm", "disk", "network", "rule", "group", "backup plan"):
+            self.assertNotIn("portal", " ".join(names(noun)))
+
+    def test_the_manual_has_each_attribute(self):
+        schemas = json.loads(self.tofu("providers schema -json"))["provider_schemas"]["ovm.invalid/ovm/ovm"]["resource_schemas"]
+
+        self.assertEqual([name for schema in schemas.values() for name in schema["block"]["attributes"] if f"`{name}`" not in MANUAL], [])
+
+
+class Changes(Project):
+    def test_a_user_changes_a_machine_in_place_and_no_secret_is_shown(self):
+        self.provider["pool"] = str(ANNA)
+        first = dict(
+            name="life", template="linux", memory_mib=256, max_memory_mib=512, disks_mib=[1024, 16], ssh_keys=[KEY + "\n"], running=True,
+            interfaces=[dict(network="shop", addresses=["10.0.20.200"])], user_data="#!/bin/sh\necho hunter1\n",
+            firewall=["tcp:22-22:10.0.0.1/32"], tags={"role": "web", "a/b": "ä" * 100, "bare": ""})
+        second = first | dict(
+            name="lived", memory_mib=512, vcpus=2, disks_mib=[1024, 32], user="anna", dns=["FD00:0::1"], tags=dict(role="db"), firewall=[],
+            interfaces=[dict(network="inner", addresses=["FD00:9::0:77"]), dict(network="shop")], autostart=False, protect="off",
+            user_data="#!/bin/sh\necho hunter22\n", network_config="version: 2 # hunter3", description='The "first" one')
+        third = second | dict(memory_mib=1024, max_memory_mib=1024, interfaces=[dict(network="inner")], user_data="")
+
+        output = self.apply((1, 0, 0), vm=first)
+        before = read("vm show life")
+        output += self.apply((0, 1, 0), vm=second)
+        after = read("vm show lived")
+        self.assertEqual((before["addresses"], after["uuid"], after["bootedAt"]), (["10.0.20.200"], before["uuid"], before["bootedAt"]))
+        self.assertEqual((after["cloudInit"]["userDataBytes"], read("disk show life-disk2")["sizeMiB"]), (24, 32))
+        self.assertIn("fd00:9::77", self.state("vm")["addresses"])
+
+        ovm("vm stop lived")
+        ovm("vm cloud-init set lived --user-data none")
+        output += self.apply((0, 1, 0))
+        self.assertEqual(read("vm show lived")["cloudInit"]["userDataBytes"], 24)
+
+        self.refuse("plan", "allow_restart", vm=third)
+        self.refuse("apply -auto-approve", "wrong", vm=third | dict(allow_restart=True, cpu="wrong"))
+        self.assertEqual(read("vm show lived")["status"], "Running")
+        output += self.apply((0, 1, 0), vm=third | dict(allow_restart=True))
+        last = read("vm show lived")
+        self.assertEqual((last["status"], last["requirements"]["memoryMiB"], len(last["interfaces"])), ("Running", 1024, 1))
+        self.assertNotIn("hunter", output)
+        self.assertNotIn(json.loads(ANNA.read_text())["token"], output + (self.folder / "terraform.tfstate").read_text())
+
+    def test_each_resource_is_imported_and_changed(self):
+        group = ["${ovm_group.it.name}"]
+        first = dict(
+            group=dict(name="lab", vcpu_limit=8),
+            disk=dict(name="lab", size_mib=8),
+            vm=dict(name="lab", memory_mib=64, disks_mib=[8], running=False, tags=dict(disk="is ${ovm_disk.it.id}")),
+            network=dict(name="lab", kind="vlan", vlan=77, ranges=["10.7.0.0/24"], gateways=["10.7.0.1"], groups=group),
+            rule=dict(name="lab", kind="affinity", strength="soft", machines=["${ovm_vm.it.name}", "web01"]),
+            backup_plan=dict(name="lab", groups=group, keep=dict(daily=3)))
+        new = dict(
+            group=dict(name="lab2", vcpu_limit=0),
+            disk=dict(name="lab2", size_mib=16),
+            vm=dict(name="lab2", group=group[0], hostname="lab.example.org", start_order=2, preferred_servers=["alpha"]),
+            network=dict(ranges=["10.7.0.9-99/24", "FD00:7::/64"], excluded=["10.7.0.20-29"], firewall=["udp:53"], mtu=1400, dhcp=False),
+            rule=dict(machines=["${ovm_vm.it.id}"], tags=["lab"]),
+            backup_plan=dict(at="3:05", days=["sun", "mon"], keep=dict(last=2, daily=0), enabled=False, tags=["lab"]))
+        self.apply((6, 0, 0), **first)
+
+        (self.folder / "terraform.tfstate").unlink()
+        (self.folder / "import.tf.json").write_text(json.dumps({"import": [dict(to=f"ovm_{kind}.it", id="lab") for kind in first]}))
+        self.assertIn("6 imported", self.apply((0, 0, 0)))
+        self.apply((0, 6, 0), **{kind: first[kind] | new[kind] for kind in first})
+
+        self.assertEqual((read("rule show lab")["machines"], read("network show lab")["groups"]), (["lab2"], ["lab2"]))
+
+
+class Data(Project):
+    def test_no_change_and_no_destroy_loses_data(self):
+        disk = dict(name="records", size_mib=8)
+        vm = dict(SMALL, name="keeper", template="linux", disks_mib=[1024, 8], attached_disks=dict(xvdf="${ovm_disk.it.name}"))
+        self.apply((2, 0, 0), vm=vm, disk=disk)
+        files = [Path(read(f"disk show {name}")["path"]) for name in ("records", "keeper-disk2")]
+        data = os.urandom(8 << 20)
+        for file in files:
+            file.write_bytes(data)
+
+        self.refuse("plan", "can only grow", vm=vm | dict(disks_mib=[1024]), disk=disk)
+        self.refuse("plan", "tofu taint", vm=vm | dict(template="other"), disk=disk)
+        self.refuse("plan", "never shrinks", vm=vm, disk=disk | dict(size_mib=4))
+        ovm("disk rename records moved")
+        self.apply((0, 2, 0), vm=vm, disk=disk)
+        ovm("vm lock keeper")
+        self.refuse("destroy -auto-approve", "ovm vm unlock keeper")
+        self.assertEqual(read("vm show keeper")["status"], "Running")
+        ovm("vm unlock keeper")
+        self.tofu("taint ovm_vm.it")
+        self.assertIn("keeper-disk2", self.apply((1, 0, 1), vm=vm | dict(delete_disks=True), disk=disk))
+        self.tofu("destroy -auto-approve")
+
+        self.assertEqual([file.read_bytes() == data for file in files], [True, True])
+        self.assertEqual([name for name in names("disk") if name.startswith("keeper")], ["keeper-disk1", "keeper-disk2"])
+
+    def test_an_object_with_a_former_name_or_uuid_is_left_alone(self):
+        self.apply((2, 0, 0), vm=dict(SMALL, name="gone", running=False), disk=dict(name="scratch", size_mib=8, delete_data=True))
+        (self.folder / "vm.cfg").write_text(f'name = "gone"\ntype = "hvm"\nmemory = 64\nuuid = "{self.state("vm")["id"]}"\n')
+        ovm("vm delete gone")
+        ovm(f"vm create -f {self.folder}/vm.cfg --pool {ANNA}")
+        ovm("disk rename scratch scratch2")
+        ovm("disk create scratch --size 8M")
+
+        self.refuse("plan", "has its UUID")
+        self.tofu("state rm ovm_vm.it")
+        self.tofu("destroy -auto-approve")
+
+        self.assertEqual([name for name in names("disk") if name.startswith("scratch")], ["scratch"])
+
+
+class Faults(Project):
+    def test_a_server_with_another_key_gets_no_request(self):
+        self.use_servers(lambda servers: [server | dict(key="0" * 64) for server in servers])
+        self.provider["timeout_seconds"] = 1
+
+        self.refuse("apply -auto-approve", "does not have the key", vm=dict(SMALL, name="spied"))
+
+        self.assertNotIn("spied", names("vm"))
+
+    def test_a_write_whose_answer_is_lost_happens_once(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        host, _, port = json.loads(ANNA.read_text())["servers"][0]["query"].rpartition(":")
+        dropped = threading.Event()
+
+        def relay():
+            with listener.accept()[0] as client, socket.create_connection((host, port)) as server:
+                while True:
+                    source = select.select([client, server], [], [])[0][0]
+                    data = source.recv(65536)
+                    if source is server and "once" in names("vm"):
+                        return dropped.set()
+                    (client if source is server else server).sendall(data)
+
+        threading.Thread(target=relay, daemon=True).start()
+        self.use_servers(lambda servers: [servers[0] | dict(query=f"127.0.0.1:{listener.getsockname()[1]}"), *servers[1:]])
+        self.write(vm=dict(SMALL, name="once", disks_mib=[8]))
+
+        self.tofu("apply -auto-approve")
+
+        self.assertTrue(dropped.is_set())
+        self.assertEqual(self.state("vm")["id"], read("vm show once")["uuid"])
+        self.assertEqual([name for name in names("disk") if name.startswith("once")], ["once-disk1"])
+
+    def test_the_state_has_a_machine_whose_creation_was_interrupted(self):
+        self.provider["timeout_seconds"] = 120
+        self.write(vm=dict(SMALL, name="silent", wait_for_address=True))
+        command = [TOFU, f"-chdir={self.folder}", "apply", "-auto-approve"]
+
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True) as tofu:
+            next(line for line in tofu.stdout if "Still creating" in line and "silent" in names("vm"))
+            os.killpg(tofu.pid, signal.SIGINT)
+            self.assertIn("was interrupted", tofu.communicate()[1])
+
+        self.assertEqual(self.state("vm")["id"], read("vm show silent")["uuid"])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
