@@ -87,6 +87,7 @@ start() {
     truncate -s 8M "$own.nvme" "$own.stick"
     devices=(-machine q35 -device intel-iommu,intremap=on -device pcie-root-port,id=slot1,chassis=1
       -drive "file=$own.nvme,format=raw,if=none,id=nvme" -device nvme,bus=slot1,drive=nvme,serial=nvme
+      -device pcie-root-port,id=slot2,chassis=2,addr=10 -device nvme,bus=slot2,serial=empty
       -drive "file=$own.stick,format=raw,if=none,id=stick" -device qemu-xhci,p3=0 -device usb-storage,id=stick,port=2,drive=stick)
   fi
   # Disable the scrubbing of memory and the protection against speculation, because they are slow in emulation.

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # PCI and USB passthrough on real Xen, under the units of the package. Each server has an NVMe disk behind an IOMMU, and a USB stick.
+# A second NVMe controller has no disk.
 #
 #   passthrough.sh PROGRAM [PART...]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test
 #
@@ -13,7 +14,7 @@ export PASSTHROUGH=1 MEMORY=1024 DOM0_MEMORY=640 SLOWDOWN=${SLOWDOWN:-4}
 ELECTION=${ELECTION:-2000}
 . "$(dirname "$0")/agent-steps.sh"
 RAMDISK=/img/guest-passthrough.cpio.gz GUEST_MEMORY=160
-card=0000:01:00.0
+card=0000:01:00.0 empty=0000:02:00.0
 
 # boots SERVER: a server with empty disks, whose Domain-0 has the drivers of both devices.
 boots() {
@@ -120,17 +121,20 @@ fi
 if wants lease; then
   is_protected() { of "$1" protection | grep "status.: .protected"; }
   # The HVM guest need not boot. The part `hvm` has changed the product in the USB port.
-  needs "each device has a guest" 'pool device set stick --usb xen1:1-2; pool vm set hvm --device stick --memory 112M
+  needs "each device has a guest" 'pool device set stick --usb xen1:1-2; pool device add empty --pci xen1:$empty --allow-root
+    pool vm set hvm --device stick,empty --memory 112M
     pool vm start hvm; pool vm pause hvm; pool vm start pv; copies pv nvme'
   needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
   needs "the guests are protected" 'server=2 reports $card none; server=3 reports 1-2 none
     until_true $PATIENCE "pool pool set --ha-lease 30s --ha-slots none"
     pool device set card --pci xen2:$card --allow-different-data
     pool device set stick --usb xen3:1-2 --allow-different-data
+    pool device set empty --pci xen3:$empty --allow-different-data
     until_true $PATIENCE "is_protected pv && is_protected hvm"'
   step "the end of the lease ends the guests" './boot.sh isolate 1
     in_dom0 "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log; xl list
-      [[ \$(state pv) == *c* ]]; [[ \$(state hvm) == *c* ]]; grep State:.T /proc/\$(device_models)/status"'
+      [[ \$(state pv) == *c* ]]; [[ \$(state hvm) == *c* ]]; grep State:.T /proc/\$(device_models)/status
+      ls -l /proc/\$(device_models)/fd | grep $empty/config"'
   step "  one gets the card of another server" 'until_true $PATIENCE "runs 2 pv"; ./boot.sh join 1
     pool vm stop hvm --force; server=2 copies pv nvme'
   step "  the first devices are free again" 'in_dom0 "until_true $PATIENCE gone pv; until_true $PATIENCE gone hvm
