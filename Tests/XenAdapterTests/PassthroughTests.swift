@@ -1,5 +1,6 @@
 import Foundation
 import PoolModel
+import ServerEnvironment
 import Testing
 import XenAdapter
 
@@ -171,8 +172,10 @@ struct PassthroughTests {
         try tree.write("usr/sbin/other", "")
         let devices = try [tree.assigned(), tree.assigned("1-2")]
 
+        _ = try rules.cover([devices[0]])
         symlink("/bin/false", program)
         #expect(throws: FileFailure.self) { try rules.cover(devices) }
+        #expect(try rules.cover([devices[0]]) == false)
         unlink(program)
         symlink("/bin/true", program)
         let updates = try [rules.cover(devices), rules.cover(devices)]
@@ -203,6 +206,17 @@ struct PassthroughTests {
         let twin = try tree.assigned("0000:00:14.0")
 
         #expect(throws: FileFailure.self) { try GuestDiskRules(root: tree.root).cover([twin]) }
+    }
+
+    @Test("after a guest has had a disk, LVM gets only the physical volumes that udev knows")
+    func limitsLVM() throws {
+        let tree = try DeviceTree()
+        for name in ["lvm-pv-uuid-a", "wwn-1"] { try tree.write("dev/disk/by-id/\(name)", "") }
+        #expect(PassedDisks.lvmOptions(root: tree.root).isEmpty)
+
+        _ = try GuestDiskRules(root: tree.root).cover([tree.assigned()])
+
+        #expect(PassedDisks.lvmOptions(root: tree.root) == ["--devices", "/dev/disk/by-id/lvm-pv-uuid-a"])
     }
 
     @Test("PCI needs Xen's own message about interrupt remapping, once in a boot")

@@ -2,6 +2,7 @@ import SystemBasics
 import DiskImages
 import FoundationEssentials
 import PoolModel
+import ServerEnvironment
 
 /// The program `lvm`, for one thin pool. It gets its arguments as a list, so no name can be a command.
 struct LogicalVolumes: Sendable {
@@ -51,7 +52,8 @@ struct LogicalVolumes: Sendable {
 
     private func output(_ arguments: [String], to action: String, _ stop: StopSign = StopSign()) throws(StorageStop) -> [UInt8] {
         var output: [UInt8] = []
-        let end = try ChildProgram(path: program, arguments: arguments).run(within: Self.time, stop) { (part) throws(StorageStop) in
+        let child = ChildProgram(path: program, arguments: arguments + PassedDisks.lvmOptions())
+        let end = try child.run(within: Self.time, stop) { (part) throws(StorageStop) in
             guard output.count + part.count <= Self.outputLimit else {
                 throw .other("Volume group \(group) has more logical volumes than ovm can handle. Delete unused ones, then try again.")
             }

@@ -20,7 +20,7 @@ package struct GuestDiskRules {
     /// - Parameter root: the folder that is used as `/`.
     package init(root: String = "") {
         sysfs = Sysfs(root: root)
-        path = "\(root)/etc/udev/rules.d/55-ovm-passthrough.rules"
+        path = root + PassedDisks.rulesPath
     }
 
     /// Adds the missing rules. The devices must still have their own drivers, if they are new.
@@ -46,8 +46,10 @@ package struct GuestDiskRules {
         guard !rules.isEmpty else { return false }
         return try Self.writing.withLock { (_) throws(FileFailure) -> Bool in
             let text = SystemFile.text(path, longest: 16 << 20) ?? ""
-            let missing = rules.filter { !text.contains("\n" + $0) }
-            if missing.isEmpty, text.hasSuffix(Self.seal) { return false }
+            let lines: [String] = text.split(separator: "\n").map { "\($0)\n" }
+            let sealed = lines.prefix(lines.lastIndex(of: Self.seal) ?? 0)
+            if rules.allSatisfy({ sealed.contains($0) }) { return false }
+            let missing = rules.filter { !lines.contains($0) }
             try append("\n" + missing.joined())
             try updateInitramfs()
             try append(Self.seal)
