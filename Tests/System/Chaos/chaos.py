@@ -31,14 +31,42 @@ def play(site, options):
         master = wait("a master", site.master)
         server = master if chance.random() < 0.3 else server
         print(f"{time.monotonic() - began:7.1f} s  {name}: {server.name}{' (master)' * (server is master)}", flush=True)
-        site.record("fault", name=name)
-        turn = Turn(site, server, random.Random(chance.random()))
-        FAULTS[name](turn)
-        turn.end_all()
-        # The pool may still act on the fault just after the repair.
-        time.sleep(2)
-        wait(f"the pool to recover from the fault {name}", lambda: site.is_well() and site.are_shares_seen(), 180)
-        wait("a read of all tags", lambda: read_back(site))
+        play_turn(site, name, FAULTS[name], server, chance)
+
+
+def play_turn(site, name, act, server, chance):
+    site.record("fault", name=name)
+    turn = Turn(site, server, random.Random(chance.random()))
+    act(turn)
+    turn.end_all()
+    # The pool may still act on the fault just after the repair.
+    time.sleep(2)
+    wait(f"the pool to recover from the fault {name}", lambda: site.is_well() and site.are_shares_seen(), 180)
+    wait("a read of all tags", lambda: read_back(site))
+
+
+def judged(site, options, act, is_full=False):
+    """Acts under the load of clients. Returns the exit status."""
+    site.record("begin", seed=options.seed, lease=site.lease, fence=site.fence, servers=[server.name for server in site.servers],
+                disks=site.disks, isFull=is_full)
+    clients = [Writer(site, number, options.write_pause) for number in range(site.count)]
+    clients += [Observer(site, server) for server in site.servers]
+    try:
+        act()
+    except Failure as failure:
+        site.record("failure", cause=str(failure))
+    for client in clients:
+        client.end()
+    with contextlib.suppress(Failure):
+        read_back(site)
+    site.record("end", protected=site.machines)
+    history = site.history()
+    with open(options.history, "w") as file:
+        file.writelines(json.dumps(event) + "\n" for event in history)
+    status = judge.report(history)
+    print(f"The history is in {options.history}. The seed was {options.seed}.")
+    site.keeps_files = status != 0
+    return status
 
 
 def main():
@@ -55,26 +83,7 @@ def main():
     enter_namespaces()
     print(f"Seed {options.seed}, {options.servers} servers, profile {options.profile}, {options.duration} s", flush=True)
     with Site(options.program, options.servers, options.profile, has_more_shares=True) as site:
-        site.record("begin", seed=options.seed, lease=site.lease, fence=site.fence, servers=[server.name for server in site.servers],
-                    disks=site.disks, isFull=not options.faults and options.duration >= FULL_SECONDS)
-        clients = [Writer(site, number, options.write_pause) for number in range(options.servers)]
-        clients += [Observer(site, server) for server in site.servers]
-        try:
-            play(site, options)
-        except Failure as failure:
-            site.record("failure", cause=str(failure))
-        for client in clients:
-            client.end()
-        with contextlib.suppress(Failure):
-            read_back(site)
-        site.record("end", protected=site.machines)
-        history = site.history()
-        with open(options.history, "w") as file:
-            file.writelines(json.dumps(event) + "\n" for event in history)
-        status = judge.report(history)
-        print(f"The history is in {options.history}. The seed was {options.seed}.")
-        site.keeps_files = status != 0
-    return status
+        return judged(site, options, lambda: play(site, options), is_full=not options.faults and options.duration >= FULL_SECONDS)
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ def enter_namespaces():
 def run(*command, text=None):
     done = subprocess.run(command, input=text, text=True, capture_output=True)
     if done.returncode:
-        raise Failure(f"`{' '.join(command)}` failed: {done.stderr.strip()}")
+        raise Failure(f"`{' '.join(command)}` failed: {done.stdout}{done.stderr.strip()}")
     return done.stdout
 
 
@@ -67,6 +67,7 @@ class Server:
         self.processes, self.held, self.boots, self.lock = {}, set(), 0, threading.RLock()
         self.enter = ["nsenter", f"--net=/run/netns/{self.name}"]
         self.is_cut = False
+        self.program = site.program
         os.mkdir(self.data)
         os.mkdir(self.records)
         run("mount", "-t", "tmpfs", "-o", f"size={site.disk_size},mode=700", "disk", self.data)
@@ -129,7 +130,7 @@ class Server:
                 variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang"}
             with open(f"{self.records}/{kind}.log", "a") as log:
                 self.processes[kind] = subprocess.Popen(
-                    [*self.enter, self.site.program, *self.VERBS[kind], "--data", self.data],
+                    [*self.enter, self.program, *self.VERBS[kind], "--data", self.data],
                     stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | variables, start_new_session=True)
 
     def send(self, number, *kinds):
