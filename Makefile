@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all check format generate pictures deps pages build package repository simulate chaos bench instructions clean
+.PHONY: help demo test test-all check format generate freeze pictures deps pages build package repository simulate chaos bench instructions clean
 .PHONY: bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
@@ -50,6 +50,9 @@ generate: ## Write docs/reference/openapi.json again (PROTO=1: first the code fo
 	  --swift_opt=UseAccessLevelOnImports=true -I Sources/Adapters/WireFormat/Schema Sources/Adapters/WireFormat/Schema/pool.proto)
 	@$(MAKE) --no-print-directory test-program
 	OVM_WRITE_OPENAPI=1 swift test --skip-build --filter OpenAPIFileTests
+
+freeze: build test-program ## Keep the formats and the API of this version in Tests/Releases, until it has its tag
+	Tests/System/Releases/freeze.py .build/debug
 
 pictures: test-tools program ## Take the pictures of the README again, and those of all screens into .build/contact-sheets
 	OVM=$(CURDIR)/.build/debug/ovm .build/web/bin/python Tests/System/Web/screenshots.py

@@ -18,6 +18,8 @@ case $purpose in
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
     # The tests of Ceph start a tiny cluster.
     packages+=(ceph-mon ceph-osd ceph-common qemu-block-extra)
+    # The tests of the released formats read pool.proto.
+    packages+=(protobuf-compiler python3-protobuf xz-utils)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
     packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;

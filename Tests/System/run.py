@@ -122,11 +122,13 @@ def run_suites(report, modules, small, browser, is_ci):
         # The modules of Core are compiled one after the other. These commands use the core that is idle then.
         runs = [computing.submit(report.run, "images", *IMAGES, is_computing=True)] if is_ci else []
         beside = [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
-        if (modules or report.wants("browser")) and not report.run("build", "make --no-print-directory program"):
+        if (modules or report.wants("browser") or report.wants("releases")) and not report.run("build", "make --no-print-directory program"):
             computing.shutdown(cancel_futures=True)
             return
         # The browser needs only the program, so it runs while the tests are compiled.
         runs += [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
+        if report.wants("releases"):
+            runs.append(waiting.submit(report.run, "releases", 'Tests/System/Releases/pool.py "$OVM"'))
         if modules and report.run("build-tests", "make --no-print-directory test-program", is_computing=True):
             for name in COMPUTING:
                 if name in modules:
@@ -152,10 +154,11 @@ def main(arguments):
         "lint": "swift format lint --strict -r Sources Tests Package.swift",
         "web-types": "Sources/WebUI/types/generate.py && tsc --project Sources/WebUI",
         "chaos-judge": "python3 Tests/System/Chaos/test_judge.py",
+        "formats": "Tests/System/Releases/test_formats.py",
         "test-runners": "python3 Tests/System/test_runners.py",
     }
     browser = {"browser": PYTEST}
-    names = [*small, *browser, *modules]
+    names = [*small, *browser, "releases", *modules]
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
     if wanted:

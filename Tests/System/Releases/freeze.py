@@ -1,0 +1,80 @@
+#!/usr/bin/python3
+"""The command `make freeze`: writes Tests/Releases/VERSION for a version that has no tag yet."""
+import argparse, base64, lzma, os, re, subprocess, sys, tempfile
+from pathlib import Path
+
+from google.protobuf import text_format
+
+import schema
+
+HERE = Path(__file__).resolve().parent
+PARTS = ["schemas", "records", "pool"]
+
+
+def pack(path, text):
+    path.write_bytes(lzma.compress(text.encode()))
+
+
+def recorded(folder, present):
+    """The messages that the Swift tests have written."""
+    for line in sorted({line for file in folder.iterdir() for line in file.read_text().splitlines()}):
+        kind, data = line.split(" ")
+        if kind != "Digest":
+            message = present.parse(kind, base64.b64decode(data))
+            if kind == "PoolStateSnapshot":
+                message.ClearField("version")
+                message.ClearField("checksum")
+            yield message
+
+
+def written(present):
+    """The messages of samples.txt. A command gets an entry around it."""
+    for kind, text in re.findall(r"(?m)^(\w+) (.*(?:\n .*)*)", (HERE / "samples.txt").read_text()):
+        message = text_format.Parse(text, present.parse(kind))
+        if kind == "Command":
+            entry = present.parse("PoolEntry")
+            entry.command.CopyFrom(message)
+            entry.principal.root = 1
+            message = present.parse("Entry")
+            message.command = entry.SerializeToString()
+        yield message
+
+
+def write_records(folder, release):
+    """Keeps the whole logs, and the smallest sample of each field."""
+    present = schema.Schema()
+    used = set()
+    samples = ""
+    for message in sorted([*recorded(folder, present), *written(present)], key=lambda message: message.ByteSize()):
+        if new := present.used(message) - used:
+            used |= new
+            samples += f"{message.DESCRIPTOR.name} {base64.b64encode(message.SerializeToString()).decode()}\n"
+    pack(release / "samples.xz", samples)
+    pack(release / "logs.xz", "".join(file.read_text() for file in sorted(folder.glob("*.log"))))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path, help="the folder with ovm and the program of the Swift tests")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
+    options = parser.parse_args()
+    version = subprocess.check_output([options.build / "ovm", "--version"], text=True).split()[0]
+    if subprocess.check_output(["git", "tag", "--list", f"v{version}"], cwd=schema.ROOT):
+        sys.exit(f"Version {version} is released, so its files never change. Raise `ProgramVersion` first.")
+    release = schema.ROOT / "Tests/Releases" / version
+    release.mkdir(parents=True, exist_ok=True)
+    if "schemas" in options.parts:
+        (release / "vocabulary.txt").write_text("\n".join(schema.vocabulary()) + "\n")
+        pack(release / "openapi.json.xz", (schema.ROOT / "docs/reference/openapi.json").read_text())
+    if "records" in options.parts:
+        with tempfile.TemporaryDirectory() as folder:
+            tests = [options.build / "ovmPackageTests.xctest", "--testing-library", "swift-testing", "--no-parallel",
+                     "--filter", r"^WireFormatTests\.|writeReleaseLogs", "--skip", "ReleaseTests|HostileBytesTests"]
+            subprocess.run(tests, env=os.environ | {"OVM_RECORDS": folder}, check=True)
+            write_records(Path(folder), release)
+    if "pool" in options.parts:
+        subprocess.run([HERE / "pool.py", options.build / "ovm", "--write", release], check=True)
+
+
+if __name__ == "__main__":
+    main()
