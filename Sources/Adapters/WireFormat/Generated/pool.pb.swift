@@ -2550,7 +2550,6 @@ nonisolated struct WireMachineRequest: Sendable {
     set {request = .openConsole(newValue)}
   }
 
-  /// Since format 4.
   var export: WireExportRequest {
     get {
       if case .export(let v)? = request {return v}
@@ -2633,7 +2632,6 @@ nonisolated struct WireMachineRequest: Sendable {
     case putTag(WirePutTag)
     case deleteTag(String)
     case openConsole(WireOpenConsole)
-    /// Since format 4.
     case export(WireExportRequest)
     case resetStatus(Bool)
     case delete(Bool)
@@ -2684,7 +2682,7 @@ nonisolated struct WireMemberRequest: Sendable {
     set {request = .declareDead(newValue)}
   }
 
-  /// The new name. Since format 2.
+  /// The new name.
   var rename: String {
     get {
       if case .rename(let v)? = request {return v}
@@ -2693,7 +2691,7 @@ nonisolated struct WireMemberRequest: Sendable {
     set {request = .rename(newValue)}
   }
 
-  /// The server's present session. Since format 3.
+  /// The server's present session.
   var fence: UInt64 {
     get {
       if case .fence(let v)? = request {return v}
@@ -2709,9 +2707,9 @@ nonisolated struct WireMemberRequest: Sendable {
     case remove(Bool)
     /// The server's last session, as the operator knows it.
     case declareDead(UInt64)
-    /// The new name. Since format 2.
+    /// The new name.
     case rename(String)
-    /// The server's present session. Since format 3.
+    /// The server's present session.
     case fence(UInt64)
 
   }
@@ -3377,6 +3375,157 @@ nonisolated struct WireRebootReasons: Sendable {
   init() {}
 }
 
+nonisolated struct WirePackageUpdate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var name: String = String()
+
+  var version: String = String()
+
+  var installedVersion: String {
+    get {_installedVersion ?? String()}
+    set {_installedVersion = newValue}
+  }
+  /// Returns true if `installedVersion` has been explicitly set.
+  var hasInstalledVersion: Bool {self._installedVersion != nil}
+  /// Clears the value of `installedVersion`. Subsequent reads from it will return its default value.
+  mutating func clearInstalledVersion() {self._installedVersion = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _installedVersion: String? = nil
+}
+
+nonisolated struct WirePackageUpdates: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var packages: [WirePackageUpdate] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireUpdateList: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var check: UInt64 = 0
+
+  var waiting: WirePackageUpdates {
+    get {_waiting ?? WirePackageUpdates()}
+    set {_waiting = newValue}
+  }
+  /// Returns true if `waiting` has been explicitly set.
+  var hasWaiting: Bool {self._waiting != nil}
+  /// Clears the value of `waiting`. Subsequent reads from it will return its default value.
+  mutating func clearWaiting() {self._waiting = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _waiting: WirePackageUpdates? = nil
+}
+
+nonisolated struct WireUpdateCheck: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var servers: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePoolUpdate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var check: UInt64 = 0
+
+  var mayReboot: Bool = false
+
+  var mayShutDown: Bool = false
+
+  var timeoutSeconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireRollingUpdate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var remaining: [UInt64] = []
+
+  var done: [UInt64] = []
+
+  var mayReboot: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireUpdateEnded: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var task: UInt64 = 0
+
+  var outcome: WireUpdateEnded.OneOf_Outcome? = nil
+
+  var listed: WirePackageUpdates {
+    get {
+      if case .listed(let v)? = outcome {return v}
+      return WirePackageUpdates()
+    }
+    set {outcome = .listed(newValue)}
+  }
+
+  var installed: Bool {
+    get {
+      if case .installed(let v)? = outcome {return v}
+      return false
+    }
+    set {outcome = .installed(newValue)}
+  }
+
+  var failed: WireMessage {
+    get {
+      if case .failed(let v)? = outcome {return v}
+      return WireMessage()
+    }
+    set {outcome = .failed(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Outcome: Equatable, Sendable {
+    case listed(WirePackageUpdates)
+    case installed(Bool)
+    case failed(WireMessage)
+
+  }
+
+  init() {}
+}
+
 nonisolated struct WirePowerReport: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -3413,6 +3562,14 @@ nonisolated struct WirePowerReport: Sendable {
     set {word = .rebootReasons(newValue)}
   }
 
+  var updateEnded: WireUpdateEnded {
+    get {
+      if case .updateEnded(let v)? = word {return v}
+      return WireUpdateEnded()
+    }
+    set {word = .updateEnded(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Word: Equatable, Sendable {
@@ -3420,6 +3577,7 @@ nonisolated struct WirePowerReport: Sendable {
     case goingDown(Bool)
     case rebootFailed(WireMessage)
     case rebootReasons(WireRebootReasons)
+    case updateEnded(WireUpdateEnded)
 
   }
 
@@ -3481,6 +3639,22 @@ nonisolated struct WireMaintain: Sendable {
     set {kind = .report(newValue)}
   }
 
+  var checkUpdates: WireUpdateCheck {
+    get {
+      if case .checkUpdates(let v)? = kind {return v}
+      return WireUpdateCheck()
+    }
+    set {kind = .checkUpdates(newValue)}
+  }
+
+  var updatePool: WirePoolUpdate {
+    get {
+      if case .updatePool(let v)? = kind {return v}
+      return WirePoolUpdate()
+    }
+    set {kind = .updatePool(newValue)}
+  }
+
   var balance: WirePlannedMoves {
     get {
       if case .balance(let v)? = kind {return v}
@@ -3498,6 +3672,8 @@ nonisolated struct WireMaintain: Sendable {
     case advance(WireJobAdvance)
     case giveUp(WireJobGiveUp)
     case report(WirePowerReport)
+    case checkUpdates(WireUpdateCheck)
+    case updatePool(WirePoolUpdate)
     case balance(WirePlannedMoves)
 
   }
@@ -3518,9 +3694,20 @@ nonisolated struct WireServerMaintenance: Sendable {
 
   var rebootReasons: [String] = []
 
+  var updates: WireUpdateList {
+    get {_updates ?? WireUpdateList()}
+    set {_updates = newValue}
+  }
+  /// Returns true if `updates` has been explicitly set.
+  var hasUpdates: Bool {self._updates != nil}
+  /// Clears the value of `updates`. Subsequent reads from it will return its default value.
+  mutating func clearUpdates() {self._updates = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _updates: WireUpdateList? = nil
 }
 
 nonisolated struct WirePlannedMove: Sendable {
@@ -3688,6 +3875,15 @@ nonisolated struct WireMaintenanceJob: @unchecked Sendable {
   var hasReboot: Bool {_storage._reboot != nil}
   /// Clears the value of `reboot`. Subsequent reads from it will return its default value.
   mutating func clearReboot() {_uniqueStorage()._reboot = nil}
+
+  var update: WireRollingUpdate {
+    get {_storage._update ?? WireRollingUpdate()}
+    set {_uniqueStorage()._update = newValue}
+  }
+  /// Returns true if `update` has been explicitly set.
+  var hasUpdate: Bool {_storage._update != nil}
+  /// Clears the value of `update`. Subsequent reads from it will return its default value.
+  mutating func clearUpdate() {_uniqueStorage()._update = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3919,44 +4115,6 @@ nonisolated struct WireRepositoryRequest: Sendable {
   }
 
   init() {}
-}
-
-/// The settings for the first boot of a guest. They have no secrets.
-nonisolated struct WireFirstBoot: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  var hostName: String = String()
-
-  var keys: [String] = []
-
-  var address: String {
-    get {_address ?? String()}
-    set {_address = newValue}
-  }
-  /// Returns true if `address` has been explicitly set.
-  var hasAddress: Bool {self._address != nil}
-  /// Clears the value of `address`. Subsequent reads from it will return its default value.
-  mutating func clearAddress() {self._address = nil}
-
-  var gateway: String {
-    get {_gateway ?? String()}
-    set {_gateway = newValue}
-  }
-  /// Returns true if `gateway` has been explicitly set.
-  var hasGateway: Bool {self._gateway != nil}
-  /// Clears the value of `gateway`. Subsequent reads from it will return its default value.
-  mutating func clearGateway() {self._gateway = nil}
-
-  var nameServers: [String] = []
-
-  var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  init() {}
-
-  fileprivate var _address: String? = nil
-  fileprivate var _gateway: String? = nil
 }
 
 nonisolated struct WireVolumeCopy: Sendable {
@@ -4666,14 +4824,6 @@ nonisolated struct WireVolumeOrigin: Sendable {
     set {origin = .exported(newValue)}
   }
 
-  var firstBoot: WireFirstBoot {
-    get {
-      if case .firstBoot(let v)? = origin {return v}
-      return WireFirstBoot()
-    }
-    set {origin = .firstBoot(newValue)}
-  }
-
   /// The path of a file in the repository.
   var adopted: String {
     get {
@@ -4709,7 +4859,6 @@ nonisolated struct WireVolumeOrigin: Sendable {
     case download(WireVolumeDownload)
     case imported(WireVolumeImport)
     case exported(WireExportRecipe)
-    case firstBoot(WireFirstBoot)
     /// The path of a file in the repository.
     case adopted(String)
     case restored(WireVolumeRestore)
@@ -4761,11 +4910,6 @@ nonisolated struct WireCreateVolume: @unchecked Sendable {
   var isRaw: Bool {
     get {_storage._isRaw}
     set {_uniqueStorage()._isRaw = newValue}
-  }
-
-  var isFirstBoot: Bool {
-    get {_storage._isFirstBoot}
-    set {_uniqueStorage()._isFirstBoot = newValue}
   }
 
   var isPrivate: Bool {
@@ -5063,101 +5207,53 @@ nonisolated struct WireImportOmission: Sendable {
   init() {}
 }
 
-nonisolated struct WirePackagedMachine: @unchecked Sendable {
+nonisolated struct WirePackagedMachine: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  var name: String = String()
 
-  var mebibytes: Int64 {
-    get {_storage._mebibytes}
-    set {_uniqueStorage()._mebibytes = newValue}
-  }
+  var mebibytes: Int64 = 0
 
-  var virtualCpus: Int64 {
-    get {_storage._virtualCpus}
-    set {_uniqueStorage()._virtualCpus = newValue}
-  }
+  var virtualCpus: Int64 = 0
 
-  /// Only before data format 5: the number of interfaces.
-  var interfaces: Int64 {
-    get {_storage._interfaces}
-    set {_uniqueStorage()._interfaces = newValue}
-  }
+  var size: String = String()
 
-  var size: String {
-    get {_storage._size}
-    set {_uniqueStorage()._size = newValue}
-  }
-
-  var summary: String {
-    get {_storage._summary}
-    set {_uniqueStorage()._summary = newValue}
-  }
+  var summary: String = String()
 
   var uuid: WireUuid {
-    get {_storage._uuid ?? WireUuid()}
-    set {_uniqueStorage()._uuid = newValue}
+    get {_uuid ?? WireUuid()}
+    set {_uuid = newValue}
   }
   /// Returns true if `uuid` has been explicitly set.
-  var hasUuid: Bool {_storage._uuid != nil}
+  var hasUuid: Bool {self._uuid != nil}
   /// Clears the value of `uuid`. Subsequent reads from it will return its default value.
-  mutating func clearUuid() {_uniqueStorage()._uuid = nil}
+  mutating func clearUuid() {self._uuid = nil}
 
-  var firmware: String {
-    get {_storage._firmware}
-    set {_uniqueStorage()._firmware = newValue}
-  }
+  var firmware: String = String()
 
-  var system: String {
-    get {_storage._system}
-    set {_uniqueStorage()._system = newValue}
-  }
+  var system: String = String()
 
-  var domainType: String {
-    get {_storage._domainType}
-    set {_uniqueStorage()._domainType = newValue}
-  }
+  var domainType: String = String()
 
-  var networks: [WirePackagedInterface] {
-    get {_storage._networks}
-    set {_uniqueStorage()._networks = newValue}
-  }
+  var networks: [WirePackagedInterface] = []
 
-  var disks: [String] {
-    get {_storage._disks}
-    set {_uniqueStorage()._disks = newValue}
-  }
+  var disks: [String] = []
 
-  var drives: [String] {
-    get {_storage._drives}
-    set {_uniqueStorage()._drives = newValue}
-  }
+  var drives: [String] = []
 
-  var omissions: [WireImportOmission] {
-    get {_storage._omissions}
-    set {_uniqueStorage()._omissions = newValue}
-  }
+  var omissions: [WireImportOmission] = []
 
-  var configuration: String {
-    get {_storage._configuration}
-    set {_uniqueStorage()._configuration = newValue}
-  }
+  var configuration: String = String()
 
-  var devices: [String] {
-    get {_storage._devices}
-    set {_uniqueStorage()._devices = newValue}
-  }
+  var devices: [String] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _uuid: WireUuid? = nil
 }
 
 nonisolated struct WirePackageContents: Sendable {
@@ -7655,7 +7751,7 @@ nonisolated struct WireAlertDelivery: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var way: String = String()
+  var channel: String = String()
 
   var through: UInt64 = 0
 
@@ -10483,11 +10579,6 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     set {_uniqueStorage()._isApproved = newValue}
   }
 
-  var isFirstBoot: Bool {
-    get {_storage._isFirstBoot}
-    set {_uniqueStorage()._isFirstBoot = newValue}
-  }
-
   var reservedMebibytes: Int64 {
     get {_storage._reservedMebibytes}
     set {_uniqueStorage()._reservedMebibytes = newValue}
@@ -10592,21 +10683,11 @@ nonisolated struct WireFormerUse: Sendable {
   /// Clears the value of `owners`. Subsequent reads from it will return its default value.
   mutating func clearOwners() {self._owners = nil}
 
-  var generationID: WireUuid {
-    get {_generationID ?? WireUuid()}
-    set {_generationID = newValue}
-  }
-  /// Returns true if `generationID` has been explicitly set.
-  var hasGenerationID: Bool {self._generationID != nil}
-  /// Clears the value of `generationID`. Subsequent reads from it will return its default value.
-  mutating func clearGenerationID() {self._generationID = nil}
-
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _owners: WireOwners? = nil
-  fileprivate var _generationID: WireUuid? = nil
 }
 
 nonisolated struct WireNewSnapshot: Sendable {
@@ -12334,6 +12415,8 @@ nonisolated struct WireHostDevice: Sendable {
 
   var controller: String = String()
 
+  var isStorage: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -12412,6 +12495,8 @@ nonisolated struct WirePoolDeviceChange: Sendable {
   var hasAllowsRoot: Bool {self._allowsRoot != nil}
   /// Clears the value of `allowsRoot`. Subsequent reads from it will return its default value.
   mutating func clearAllowsRoot() {self._allowsRoot = nil}
+
+  var allowsDifferentData: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -14036,7 +14121,7 @@ nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{2}(address\0\u{3}address_name\0")
 
   fileprivate class _StorageClass {
     var _capacity: WireCapacity? = nil
@@ -18092,9 +18177,321 @@ nonisolated extension WireRebootReasons: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
+nonisolated extension WirePackageUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PackageUpdate"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}installed_version\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._installedVersion) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 2)
+    }
+    try { if let v = self._installedVersion {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePackageUpdate, rhs: WirePackageUpdate) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs._installedVersion != rhs._installedVersion {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePackageUpdates: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PackageUpdates"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}packages\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.packages) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.packages.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.packages, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePackageUpdates, rhs: WirePackageUpdates) -> Bool {
+    if lhs.packages != rhs.packages {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUpdateList: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UpdateList"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}check\0\u{1}waiting\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.check) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._waiting) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.check != 0 {
+      try visitor.visitSingularUInt64Field(value: self.check, fieldNumber: 1)
+    }
+    try { if let v = self._waiting {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUpdateList, rhs: WireUpdateList) -> Bool {
+    if lhs.check != rhs.check {return false}
+    if lhs._waiting != rhs._waiting {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUpdateCheck: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UpdateCheck"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}servers\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.servers) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.servers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.servers, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUpdateCheck, rhs: WireUpdateCheck) -> Bool {
+    if lhs.servers != rhs.servers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePoolUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolUpdate"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}check\0\u{3}may_reboot\0\u{3}may_shut_down\0\u{3}timeout_seconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.check) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.mayReboot) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.mayShutDown) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.timeoutSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.check != 0 {
+      try visitor.visitSingularUInt64Field(value: self.check, fieldNumber: 1)
+    }
+    if self.mayReboot != false {
+      try visitor.visitSingularBoolField(value: self.mayReboot, fieldNumber: 2)
+    }
+    if self.mayShutDown != false {
+      try visitor.visitSingularBoolField(value: self.mayShutDown, fieldNumber: 3)
+    }
+    if self.timeoutSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.timeoutSeconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePoolUpdate, rhs: WirePoolUpdate) -> Bool {
+    if lhs.check != rhs.check {return false}
+    if lhs.mayReboot != rhs.mayReboot {return false}
+    if lhs.mayShutDown != rhs.mayShutDown {return false}
+    if lhs.timeoutSeconds != rhs.timeoutSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRollingUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RollingUpdate"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}remaining\0\u{1}done\0\u{3}may_reboot\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.remaining) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.done) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.mayReboot) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.remaining.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.remaining, fieldNumber: 1)
+    }
+    if !self.done.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.done, fieldNumber: 2)
+    }
+    if self.mayReboot != false {
+      try visitor.visitSingularBoolField(value: self.mayReboot, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRollingUpdate, rhs: WireRollingUpdate) -> Bool {
+    if lhs.remaining != rhs.remaining {return false}
+    if lhs.done != rhs.done {return false}
+    if lhs.mayReboot != rhs.mayReboot {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUpdateEnded: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UpdateEnded"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}listed\0\u{1}installed\0\u{1}failed\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try {
+        var v: WirePackageUpdates?
+        var hadOneofValue = false
+        if let current = self.outcome {
+          hadOneofValue = true
+          if case .listed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.outcome = .listed(v)
+        }
+      }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.outcome != nil {try decoder.handleConflictingOneOf()}
+          self.outcome = .installed(v)
+        }
+      }()
+      case 4: try {
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.outcome {
+          hadOneofValue = true
+          if case .failed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.outcome = .failed(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    switch self.outcome {
+    case .listed?: try {
+      guard case .listed(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .installed?: try {
+      guard case .installed(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .failed?: try {
+      guard case .failed(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUpdateEnded, rhs: WireUpdateEnded) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.outcome != rhs.outcome {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PowerReport"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{3}going_down\0\u{3}reboot_failed\0\u{3}reboot_reasons\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{3}going_down\0\u{3}reboot_failed\0\u{3}reboot_reasons\0\u{3}update_ended\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18138,6 +18535,19 @@ nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.word = .rebootReasons(v)
         }
       }()
+      case 6: try {
+        var v: WireUpdateEnded?
+        var hadOneofValue = false
+        if let current = self.word {
+          hadOneofValue = true
+          if case .updateEnded(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.word = .updateEnded(v)
+        }
+      }()
       default: break
       }
     }
@@ -18167,6 +18577,10 @@ nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .rebootReasons(let v)? = self.word else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
+    case .updateEnded?: try {
+      guard case .updateEnded(let v)? = self.word else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -18183,7 +18597,7 @@ nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Maintain"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuate\0\u{3}bring_back\0\u{3}reboot_pool\0\u{1}advance\0\u{3}give_up\0\u{1}report\0\u{2}A\u{2}balance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuate\0\u{3}bring_back\0\u{3}reboot_pool\0\u{1}advance\0\u{3}give_up\0\u{1}report\0\u{3}check_updates\0\u{3}update_pool\0\u{2}\u{7f}\u{1}balance\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18259,6 +18673,32 @@ nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._Messag
           self.kind = .report(v)
         }
       }()
+      case 7: try {
+        var v: WireUpdateCheck?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .checkUpdates(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .checkUpdates(v)
+        }
+      }()
+      case 8: try {
+        var v: WirePoolUpdate?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .updatePool(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .updatePool(v)
+        }
+      }()
       case 135: try {
         var v: WirePlannedMoves?
         var hadOneofValue = false
@@ -18307,6 +18747,14 @@ nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._Messag
       guard case .report(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
+    case .checkUpdates?: try {
+      guard case .checkUpdates(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .updatePool?: try {
+      guard case .updatePool(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
     case .balance?: try {
       guard case .balance(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
@@ -18325,7 +18773,7 @@ nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireServerMaintenance: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerMaintenance"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuated\0\u{3}is_shutting_down\0\u{3}is_reboot_ordered\0\u{3}reboot_reasons\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuated\0\u{3}is_shutting_down\0\u{3}is_reboot_ordered\0\u{3}reboot_reasons\0\u{1}updates\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -18337,12 +18785,17 @@ nonisolated extension WireServerMaintenance: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularBoolField(value: &self.isShuttingDown) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.isRebootOrdered) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.rebootReasons) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._updates) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.evacuated.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.evacuated, fieldNumber: 1)
     }
@@ -18355,6 +18808,9 @@ nonisolated extension WireServerMaintenance: SwiftProtobuf.Message, SwiftProtobu
     if !self.rebootReasons.isEmpty {
       try visitor.visitRepeatedStringField(value: self.rebootReasons, fieldNumber: 4)
     }
+    try { if let v = self._updates {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -18363,6 +18819,7 @@ nonisolated extension WireServerMaintenance: SwiftProtobuf.Message, SwiftProtobu
     if lhs.isShuttingDown != rhs.isShuttingDown {return false}
     if lhs.isRebootOrdered != rhs.isRebootOrdered {return false}
     if lhs.rebootReasons != rhs.rebootReasons {return false}
+    if lhs._updates != rhs._updates {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18539,7 +18996,7 @@ nonisolated extension WireRollingReboot: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MaintenanceJob"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}kind\0\u{3}at_once\0\u{1}stage\0\u{1}server\0\u{1}step\0\u{1}planned\0\u{1}running\0\u{1}moved\0\u{1}retried\0\u{1}failed\0\u{1}failure\0\u{3}to_stop\0\u{1}reboot\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}kind\0\u{3}at_once\0\u{1}stage\0\u{1}server\0\u{1}step\0\u{1}planned\0\u{1}running\0\u{1}moved\0\u{1}retried\0\u{1}failed\0\u{1}failure\0\u{3}to_stop\0\u{1}reboot\0\u{1}update\0")
 
   fileprivate class _StorageClass {
     var _task: UInt64 = 0
@@ -18556,6 +19013,7 @@ nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._
     var _failure: WireMessage? = nil
     var _toStop: [UInt64] = []
     var _reboot: WireRollingReboot? = nil
+    var _update: WireRollingUpdate? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -18580,6 +19038,7 @@ nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._
       _failure = source._failure
       _toStop = source._toStop
       _reboot = source._reboot
+      _update = source._update
     }
   }
 
@@ -18612,6 +19071,7 @@ nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 13: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._toStop) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._reboot) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._update) }()
         default: break
         }
       }
@@ -18666,6 +19126,9 @@ nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._reboot {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       } }()
+      try { if let v = _storage._update {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -18689,6 +19152,7 @@ nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._toStop != rhs_storage._toStop {return false}
         if _storage._reboot != rhs_storage._reboot {return false}
+        if _storage._update != rhs_storage._update {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -19108,60 +19572,6 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
   static func ==(lhs: WireRepositoryRequest, rhs: WireRepositoryRequest) -> Bool {
     if lhs.repository != rhs.repository {return false}
     if lhs.request != rhs.request {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension WireFirstBoot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".FirstBoot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_name\0\u{1}keys\0\u{1}address\0\u{1}gateway\0\u{3}name_servers\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.hostName) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.keys) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self._address) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self._gateway) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.nameServers) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.hostName.isEmpty {
-      try visitor.visitSingularStringField(value: self.hostName, fieldNumber: 1)
-    }
-    if !self.keys.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.keys, fieldNumber: 2)
-    }
-    try { if let v = self._address {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._gateway {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    } }()
-    if !self.nameServers.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.nameServers, fieldNumber: 5)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: WireFirstBoot, rhs: WireFirstBoot) -> Bool {
-    if lhs.hostName != rhs.hostName {return false}
-    if lhs.keys != rhs.keys {return false}
-    if lhs._address != rhs._address {return false}
-    if lhs._gateway != rhs._gateway {return false}
-    if lhs.nameServers != rhs.nameServers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -20427,7 +20837,7 @@ nonisolated extension WireExportMark: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeOrigin"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}empty_mebibytes\0\u{1}copy\0\u{1}upload\0\u{1}download\0\u{1}imported\0\u{3}first_boot\0\u{1}adopted\0\u{1}restored\0\u{4}@\u{3}saved_state_mebibytes\0\u{2}#backup\0\u{2}\u{19}exported\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}empty_mebibytes\0\u{1}copy\0\u{1}upload\0\u{1}download\0\u{1}imported\0\u{2}\u{2}adopted\0\u{1}restored\0\u{4}@\u{3}saved_state_mebibytes\0\u{2}#backup\0\u{2}\u{19}exported\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -20493,19 +20903,6 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.origin = .imported(v)
-        }
-      }()
-      case 6: try {
-        var v: WireFirstBoot?
-        var hadOneofValue = false
-        if let current = self.origin {
-          hadOneofValue = true
-          if case .firstBoot(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.origin = .firstBoot(v)
         }
       }()
       case 7: try {
@@ -20594,10 +20991,6 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .imported(let v)? = self.origin else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
-    case .firstBoot?: try {
-      guard case .firstBoot(let v)? = self.origin else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
     case .adopted?: try {
       guard case .adopted(let v)? = self.origin else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 7)
@@ -20632,7 +21025,7 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateVolume"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}origin\0\u{1}group\0\u{3}is_raw\0\u{3}is_first_boot\0\u{3}is_private\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}origin\0\u{1}group\0\u{3}is_raw\0\u{4}\u{2}is_private\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -20641,7 +21034,6 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _origin: WireVolumeOrigin? = nil
     var _group: String? = nil
     var _isRaw: Bool = false
-    var _isFirstBoot: Bool = false
     var _isPrivate: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
@@ -20659,7 +21051,6 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
       _origin = source._origin
       _group = source._group
       _isRaw = source._isRaw
-      _isFirstBoot = source._isFirstBoot
       _isPrivate = source._isPrivate
     }
   }
@@ -20685,7 +21076,6 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
         case 5: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
         case 6: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._isFirstBoot) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._isPrivate) }()
         default: break
         }
@@ -20717,9 +21107,6 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._isRaw != false {
         try visitor.visitSingularBoolField(value: _storage._isRaw, fieldNumber: 6)
       }
-      if _storage._isFirstBoot != false {
-        try visitor.visitSingularBoolField(value: _storage._isFirstBoot, fieldNumber: 7)
-      }
       if _storage._isPrivate != false {
         try visitor.visitSingularBoolField(value: _storage._isPrivate, fieldNumber: 8)
       }
@@ -20738,7 +21125,6 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._origin != rhs_storage._origin {return false}
         if _storage._group != rhs_storage._group {return false}
         if _storage._isRaw != rhs_storage._isRaw {return false}
-        if _storage._isFirstBoot != rhs_storage._isFirstBoot {return false}
         if _storage._isPrivate != rhs_storage._isPrivate {return false}
         return true
       }
@@ -21264,174 +21650,103 @@ nonisolated extension WireImportOmission: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WirePackagedMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackagedMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{1}interfaces\0\u{1}size\0\u{1}summary\0\u{1}uuid\0\u{1}firmware\0\u{1}system\0\u{3}domain_type\0\u{1}networks\0\u{1}disks\0\u{1}drives\0\u{1}omissions\0\u{1}configuration\0\u{1}devices\0")
-
-  fileprivate class _StorageClass {
-    var _name: String = String()
-    var _mebibytes: Int64 = 0
-    var _virtualCpus: Int64 = 0
-    var _interfaces: Int64 = 0
-    var _size: String = String()
-    var _summary: String = String()
-    var _uuid: WireUuid? = nil
-    var _firmware: String = String()
-    var _system: String = String()
-    var _domainType: String = String()
-    var _networks: [WirePackagedInterface] = []
-    var _disks: [String] = []
-    var _drives: [String] = []
-    var _omissions: [WireImportOmission] = []
-    var _configuration: String = String()
-    var _devices: [String] = []
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _mebibytes = source._mebibytes
-      _virtualCpus = source._virtualCpus
-      _interfaces = source._interfaces
-      _size = source._size
-      _summary = source._summary
-      _uuid = source._uuid
-      _firmware = source._firmware
-      _system = source._system
-      _domainType = source._domainType
-      _networks = source._networks
-      _disks = source._disks
-      _drives = source._drives
-      _omissions = source._omissions
-      _configuration = source._configuration
-      _devices = source._devices
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{2}\u{2}size\0\u{1}summary\0\u{1}uuid\0\u{1}firmware\0\u{1}system\0\u{3}domain_type\0\u{1}networks\0\u{1}disks\0\u{1}drives\0\u{1}omissions\0\u{1}configuration\0\u{1}devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._mebibytes) }()
-        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._virtualCpus) }()
-        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._interfaces) }()
-        case 5: try { try decoder.decodeSingularStringField(value: &_storage._size) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._summary) }()
-        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._uuid) }()
-        case 8: try { try decoder.decodeSingularStringField(value: &_storage._firmware) }()
-        case 9: try { try decoder.decodeSingularStringField(value: &_storage._system) }()
-        case 10: try { try decoder.decodeSingularStringField(value: &_storage._domainType) }()
-        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._networks) }()
-        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._disks) }()
-        case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._drives) }()
-        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._omissions) }()
-        case 15: try { try decoder.decodeSingularStringField(value: &_storage._configuration) }()
-        case 16: try { try decoder.decodeRepeatedStringField(value: &_storage._devices) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.virtualCpus) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.size) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.summary) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._uuid) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.firmware) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.system) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.domainType) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.networks) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.disks) }()
+      case 13: try { try decoder.decodeRepeatedStringField(value: &self.drives) }()
+      case 14: try { try decoder.decodeRepeatedMessageField(value: &self.omissions) }()
+      case 15: try { try decoder.decodeSingularStringField(value: &self.configuration) }()
+      case 16: try { try decoder.decodeRepeatedStringField(value: &self.devices) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
-      }
-      if _storage._mebibytes != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._mebibytes, fieldNumber: 2)
-      }
-      if _storage._virtualCpus != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._virtualCpus, fieldNumber: 3)
-      }
-      if _storage._interfaces != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._interfaces, fieldNumber: 4)
-      }
-      if !_storage._size.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._size, fieldNumber: 5)
-      }
-      if !_storage._summary.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._summary, fieldNumber: 6)
-      }
-      try { if let v = _storage._uuid {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-      } }()
-      if !_storage._firmware.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._firmware, fieldNumber: 8)
-      }
-      if !_storage._system.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._system, fieldNumber: 9)
-      }
-      if !_storage._domainType.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._domainType, fieldNumber: 10)
-      }
-      if !_storage._networks.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._networks, fieldNumber: 11)
-      }
-      if !_storage._disks.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._disks, fieldNumber: 12)
-      }
-      if !_storage._drives.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._drives, fieldNumber: 13)
-      }
-      if !_storage._omissions.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._omissions, fieldNumber: 14)
-      }
-      if !_storage._configuration.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._configuration, fieldNumber: 15)
-      }
-      if !_storage._devices.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._devices, fieldNumber: 16)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.mebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 2)
+    }
+    if self.virtualCpus != 0 {
+      try visitor.visitSingularInt64Field(value: self.virtualCpus, fieldNumber: 3)
+    }
+    if !self.size.isEmpty {
+      try visitor.visitSingularStringField(value: self.size, fieldNumber: 5)
+    }
+    if !self.summary.isEmpty {
+      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 6)
+    }
+    try { if let v = self._uuid {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    if !self.firmware.isEmpty {
+      try visitor.visitSingularStringField(value: self.firmware, fieldNumber: 8)
+    }
+    if !self.system.isEmpty {
+      try visitor.visitSingularStringField(value: self.system, fieldNumber: 9)
+    }
+    if !self.domainType.isEmpty {
+      try visitor.visitSingularStringField(value: self.domainType, fieldNumber: 10)
+    }
+    if !self.networks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.networks, fieldNumber: 11)
+    }
+    if !self.disks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.disks, fieldNumber: 12)
+    }
+    if !self.drives.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.drives, fieldNumber: 13)
+    }
+    if !self.omissions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.omissions, fieldNumber: 14)
+    }
+    if !self.configuration.isEmpty {
+      try visitor.visitSingularStringField(value: self.configuration, fieldNumber: 15)
+    }
+    if !self.devices.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.devices, fieldNumber: 16)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePackagedMachine, rhs: WirePackagedMachine) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._mebibytes != rhs_storage._mebibytes {return false}
-        if _storage._virtualCpus != rhs_storage._virtualCpus {return false}
-        if _storage._interfaces != rhs_storage._interfaces {return false}
-        if _storage._size != rhs_storage._size {return false}
-        if _storage._summary != rhs_storage._summary {return false}
-        if _storage._uuid != rhs_storage._uuid {return false}
-        if _storage._firmware != rhs_storage._firmware {return false}
-        if _storage._system != rhs_storage._system {return false}
-        if _storage._domainType != rhs_storage._domainType {return false}
-        if _storage._networks != rhs_storage._networks {return false}
-        if _storage._disks != rhs_storage._disks {return false}
-        if _storage._drives != rhs_storage._drives {return false}
-        if _storage._omissions != rhs_storage._omissions {return false}
-        if _storage._configuration != rhs_storage._configuration {return false}
-        if _storage._devices != rhs_storage._devices {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.name != rhs.name {return false}
+    if lhs.mebibytes != rhs.mebibytes {return false}
+    if lhs.virtualCpus != rhs.virtualCpus {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.summary != rhs.summary {return false}
+    if lhs._uuid != rhs._uuid {return false}
+    if lhs.firmware != rhs.firmware {return false}
+    if lhs.system != rhs.system {return false}
+    if lhs.domainType != rhs.domainType {return false}
+    if lhs.networks != rhs.networks {return false}
+    if lhs.disks != rhs.disks {return false}
+    if lhs.drives != rhs.drives {return false}
+    if lhs.omissions != rhs.omissions {return false}
+    if lhs.configuration != rhs.configuration {return false}
+    if lhs.devices != rhs.devices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25165,7 +25480,7 @@ nonisolated extension WireWriteReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0\u{c}\u{a}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0")
 
   fileprivate class _StorageClass {
     var _definition: WireBackupTargetDefinition? = nil
@@ -25997,7 +26312,7 @@ nonisolated extension WireAlertReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertDelivery"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}way\0\u{1}through\0\u{1}failure\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}channel\0\u{1}through\0\u{1}failure\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -26005,7 +26320,7 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.way) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self.channel) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.through) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       default: break
@@ -26018,8 +26333,8 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.way.isEmpty {
-      try visitor.visitSingularStringField(value: self.way, fieldNumber: 1)
+    if !self.channel.isEmpty {
+      try visitor.visitSingularStringField(value: self.channel, fieldNumber: 1)
     }
     if self.through != 0 {
       try visitor.visitSingularUInt64Field(value: self.through, fieldNumber: 2)
@@ -26031,7 +26346,7 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 
   static func ==(lhs: WireAlertDelivery, rhs: WireAlertDelivery) -> Bool {
-    if lhs.way != rhs.way {return false}
+    if lhs.channel != rhs.channel {return false}
     if lhs.through != rhs.through {return false}
     if lhs._failure != rhs._failure {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -30602,7 +30917,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{4}\u{6}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{4}\u{2}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{4}\u{6}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -30616,7 +30931,6 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _contents: WirePackageContents? = nil
     var _owners: WireOwners? = nil
     var _isApproved: Bool = false
-    var _isFirstBoot: Bool = false
     var _reservedMebibytes: Int64 = 0
     var _changedAt: UInt64 = 0
     var _createdAt: Int64 = 0
@@ -30649,7 +30963,6 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _contents = source._contents
       _owners = source._owners
       _isApproved = source._isApproved
-      _isFirstBoot = source._isFirstBoot
       _reservedMebibytes = source._reservedMebibytes
       _changedAt = source._changedAt
       _createdAt = source._createdAt
@@ -30734,7 +31047,6 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._contents) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isApproved) }()
-        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._isFirstBoot) }()
         case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._reservedMebibytes) }()
         case 18: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
         case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._createdAt) }()
@@ -30819,9 +31131,6 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._isApproved != false {
         try visitor.visitSingularBoolField(value: _storage._isApproved, fieldNumber: 15)
       }
-      if _storage._isFirstBoot != false {
-        try visitor.visitSingularBoolField(value: _storage._isFirstBoot, fieldNumber: 16)
-      }
       if _storage._reservedMebibytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._reservedMebibytes, fieldNumber: 17)
       }
@@ -30878,7 +31187,6 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._contents != rhs_storage._contents {return false}
         if _storage._owners != rhs_storage._owners {return false}
         if _storage._isApproved != rhs_storage._isApproved {return false}
-        if _storage._isFirstBoot != rhs_storage._isFirstBoot {return false}
         if _storage._reservedMebibytes != rhs_storage._reservedMebibytes {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
         if _storage._createdAt != rhs_storage._createdAt {return false}
@@ -30901,7 +31209,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FormerUse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}name\0\u{1}owners\0\u{3}generation_id\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}name\0\u{1}owners\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -30912,7 +31220,6 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._generationID) }()
       default: break
       }
     }
@@ -30932,9 +31239,6 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._owners {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
-    try { if let v = self._generationID {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -30942,7 +31246,6 @@ nonisolated extension WireFormerUse: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.machine != rhs.machine {return false}
     if lhs.name != rhs.name {return false}
     if lhs._owners != rhs._owners {return false}
-    if lhs._generationID != rhs._generationID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -32331,7 +32634,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{2}j\u{4}devices\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{2}j\u{4}devices\0")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -33629,7 +33932,7 @@ nonisolated extension WireNetworkState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireHostDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".HostDevice"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}product\0\u{1}label\0\u{1}obstacle\0\u{1}controller\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}product\0\u{1}label\0\u{1}obstacle\0\u{1}controller\0\u{3}is_storage\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -33642,6 +33945,7 @@ nonisolated extension WireHostDevice: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 3: try { try decoder.decodeSingularStringField(value: &self.label) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.obstacle) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.controller) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isStorage) }()
       default: break
       }
     }
@@ -33663,6 +33967,9 @@ nonisolated extension WireHostDevice: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.controller.isEmpty {
       try visitor.visitSingularStringField(value: self.controller, fieldNumber: 5)
     }
+    if self.isStorage != false {
+      try visitor.visitSingularBoolField(value: self.isStorage, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -33672,6 +33979,7 @@ nonisolated extension WireHostDevice: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.label != rhs.label {return false}
     if lhs.obstacle != rhs.obstacle {return false}
     if lhs.controller != rhs.controller {return false}
+    if lhs.isStorage != rhs.isStorage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -33799,7 +34107,7 @@ nonisolated extension WireDeviceLocationChange: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension WirePoolDeviceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolDeviceChange"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}locations\0\u{1}groups\0\u{3}allows_root\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}locations\0\u{1}groups\0\u{3}allows_root\0\u{3}allows_different_data\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -33810,6 +34118,7 @@ nonisolated extension WirePoolDeviceChange: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.locations) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._groups) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self._allowsRoot) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.allowsDifferentData) }()
       default: break
       }
     }
@@ -33829,6 +34138,9 @@ nonisolated extension WirePoolDeviceChange: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._allowsRoot {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
     } }()
+    if self.allowsDifferentData != false {
+      try visitor.visitSingularBoolField(value: self.allowsDifferentData, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -33836,6 +34148,7 @@ nonisolated extension WirePoolDeviceChange: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.locations != rhs.locations {return false}
     if lhs._groups != rhs._groups {return false}
     if lhs._allowsRoot != rhs._allowsRoot {return false}
+    if lhs.allowsDifferentData != rhs.allowsDifferentData {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
