@@ -100,7 +100,7 @@ extension ServerDocument {
     private static func unmanagedDomains(of server: Server, _ state: PoolView) -> [UnmanagedDomainDocument] {
         server.unmanagedDomains.compactMap { unmanagedDomain in
             state.machine(unmanagedDomain.machine).map { UnmanagedDomainDocument(vm: $0.name.text, domain: unmanagedDomain.domain) }
-        }.sorted { $0.machine.utf8.lexicographicallyPrecedes($1.machine.utf8) }
+        }.sorted { $0.vm.utf8.lexicographicallyPrecedes($1.vm.utf8) }
     }
 }
 
