@@ -43,8 +43,8 @@ OUTPUTS = [Field("address", optional=False), Field("addresses", LIST, optional=F
 
 
 def is_running(machine):
-    """A paused or suspended guest counts as running, so that the provider leaves it alone."""
-    return machine["status"] not in ("PoweredOff", "Error")
+    """A paused or suspended guest counts as running, so that the provider leaves it alone. So does one that the pool will start."""
+    return "stop" in machine["operations"] if machine["status"] == "PoweredOff" else machine["status"] != "Error"
 
 
 def cloud_init(wanted):
@@ -110,7 +110,8 @@ class Machine(PoolObject):
             raise Failure(
                 f"The machine was deleted, and the newer machine {machine['name']} has its UUID. Run `tofu state rm` for the resource. "
                 "If the newer machine is yours, for example after a restore, import it.")
-        return machine
+        # After a restore in place, the pool counts all disks as made with the machine. The state knows which ones were only attached.
+        return machine and machine | {"attachedDevices": set(state["attached_disks"] or {})}
 
     def describe(self, document, state):
         guest = document.get("cloudInit", {})
@@ -143,7 +144,8 @@ class Machine(PoolObject):
         """Returns the volumes that were made with the machine, and the names of its other volumes by their devices."""
         volumes = {volume["path"]: volume for volume in self.api.all("volumes", "volumes", vm=machine["uuid"], kind="disk")}
         disks = {disk["device"]: volumes[disk["path"]] for disk in machine["disks"] if disk.get("path") in volumes}
-        own = [volume for volume in disks.values() if volume.get("madeWith") == machine["name"]]
+        others = [volume for device, volume in disks.items() if device not in machine["attachedDevices"]]
+        own = [volume for volume in others if volume.get("madeWith") == machine["name"]]
         return own, {device: volume["name"] for device, volume in disks.items() if volume not in own}
 
     def _tags(self, machine):
@@ -216,13 +218,16 @@ class Machine(PoolObject):
     def complete(self, state):
         if "task" in self._made:
             self.api.finish(self._made["task"])
-        self.converge(state, given(state), state)
+        self.converge(state | {"attached_disks": None}, given(state), state)
 
     def change(self, document, new, planned):
         restarts = self._needing_restart(document, new, planned)
         stops = restarts or new.get("running") is False
         if stops:
-            self._stop(document, planned)
+            try:
+                self._stop(document, planned)
+            except Failure as failure:
+                raise Failure(f"{failure} If the guest still shuts down, the machine stays off.") from None
         try:
             self._change_settings(document, new, planned, is_off=stops or not is_running(document))
         except Failure as failure:
@@ -273,6 +278,9 @@ class Machine(PoolObject):
 
     def _change_interfaces(self, machine, wanted):
         present = machine["interfaces"]
+        # A wrong name must fail before an interface is detached.
+        for name in sorted({new["network"] for new in wanted} - {old["bridge"] for old in present}):
+            self.api.get(path("networks", name))
         for old in present[len(wanted):]:
             self.api.write("DELETE", self.target(machine, "interfaces", old["mac"]))
         for old, new in zip(present, wanted):
@@ -293,6 +301,12 @@ class Machine(PoolObject):
                 if size != volume["sizeMiB"]:
                     self.api.write("PATCH", path("volumes", volume["name"]), {"sizeMiB": size})
         wanted = new.get("attached_disks", attached)
+        for device, name in attached.items():
+            # A restore in place puts a new disk there. An exchange would undo the restore.
+            if wanted.get(device, name) != name:
+                raise Failure(
+                    f"The machine has the disk {name} as {device}, and not {wanted[device]}. To keep it, correct `attached_disks`. "
+                    f"To exchange it, first run `ovm vm disk detach {machine['name']} {device}`.")
         # A wrong name must fail before a disk is detached.
         added = {device: self.api.get(path("volumes", name))["path"] for device, name in sorted(wanted.items() - attached.items())}
         for device, _ in sorted(attached.items() - wanted.items()):
@@ -307,9 +321,11 @@ class Machine(PoolObject):
             raise Failure(f"The machine is locked. Run `ovm vm unlock {name}`.")
         if not state["delete_disks"] and any(self.api.all("snapshots", "snapshots", vm=document["uuid"])):
             raise Failure(f"The machine has snapshots. If you no longer need them, run `ovm snapshot delete {name} SNAPSHOT` for each.")
-        own, _ = self._disks(document)
+        own, attached = self._disks(document)
         if "delete" not in document["operations"] and document["status"] != "PoweredOff":
             self._stop(document, state)
+        for device in attached if state["delete_disks"] else []:
+            self.api.write("DELETE", self.target(document, "disks", device))
         self.api.write("DELETE", self.target(document) + ("?disks=true" if state["delete_disks"] else ""))
         if own and not state["delete_disks"]:
             names = " ".join(volume["name"] for volume in own)

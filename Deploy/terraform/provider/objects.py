@@ -26,6 +26,7 @@ class Disk(PoolObject):
     COLLECTION = "volumes"
     FIELDS = [
         Field("id", optional=False),
+        Field("owner", optional=False),
         Field("name", TEXT, "name", required=True),
         Field("size_mib", NUMBER, "sizeMiB", required=True),
         Field("repository", TEXT, "repository"),
@@ -41,12 +42,18 @@ class Disk(PoolObject):
         if state["id"] and not state["id"].startswith(f"{self.api.pool}/"):
             raise Failure("The state has a disk of another pool. Check the pool file, or run `tofu state rm` and import the disk.")
         volume = super().fetch(state)
-        if volume and volume["kind"] == "disk" and state["id"] in (None, self._identifier(volume)):
+        if volume and volume["kind"] != "disk":
+            volume = None
+        if volume and state["id"] in (None, self._identifier(volume)):
             return volume
-        return next((each for each in self.api.all("volumes", "volumes", kind="disk") if self._identifier(each) == state["id"]), None)
+        for other in self.api.all("volumes", "volumes", kind="disk"):
+            if self._identifier(other) == state["id"] and other["status"] != "deleting":
+                return other
+        # A move and a rollback give the name to a new volume. The disk of another account is no such successor.
+        return volume if volume and volume.get("owner") == state["owner"] else None
 
     def describe(self, document, state):
-        return values(self.FIELDS, document) | {"id": self._identifier(document)}
+        return values(self.FIELDS, document) | {"id": self._identifier(document), "owner": document.get("owner")}
 
     def review(self, current, planned):
         if is_known(planned["size_mib"]) and planned["size_mib"] < current["size_mib"]:

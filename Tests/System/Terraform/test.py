@@ -81,7 +81,7 @@ class Project(unittest.TestCase):
         content = dict(terraform=dict(required_providers=dict(ovm=dict(source="ovm.invalid/ovm/ovm"))), provider=dict(ovm=self.provider))
         if resources:
             content["resource"] = {f"ovm_{kind}": dict(it=values) for kind, values in resources.items()}
-        (self.folder / "main.tf.json").write_text(json.dumps(content))
+        (self.folder / "main.tf.json").write_text(json.dumps(content, indent=2))
 
     def tofu(self, line, status=0):
         return run(TOFU, f"-chdir={self.folder}", *line.split(), status=status)
@@ -150,7 +150,7 @@ class Changes(Project):
         self.provider["pool"] = str(ANNA)
         first = dict(
             name="life", template="linux", memory_mib=256, max_memory_mib=512, disks_mib=[1024, 16], ssh_keys=[KEY + "\n"], running=True,
-            interfaces=[dict(network="shop", addresses=["10.0.20.200"])], user_data="#!/bin/sh\necho hunter1\n",
+            interfaces=[dict(network="shop", addresses=["10.0.20.200"])], user_data="#!/bin/sh\necho hunter1\n", max_vcpus=2,
             firewall=["tcp:22-22:10.0.0.1/32"], tags={"role": "web", "a/b": "ä" * 100, "bare": ""})
         second = first | dict(
             name="lived", memory_mib=512, vcpus=2, disks_mib=[1024, 32], user="anna", dns=["FD00:0::1"], tags=dict(role="db"), firewall=[],
@@ -231,6 +231,23 @@ class Data(Project):
 
         self.assertEqual([file.read_bytes() == data for file in files], [True, True])
         self.assertEqual([name for name in names("disk") if name.startswith("keeper")], ["keeper-disk1", "keeper-disk2"])
+
+    def test_a_rollback_and_a_restore_of_an_attached_disk_are_not_undone(self):
+        vm = dict(SMALL, name="past", running=False, disks_mib=[8], attached_disks=dict(xvdf="${ovm_disk.it.name}"), delete_disks=True)
+        self.apply((2, 0, 0), vm=vm, disk=dict(name="charts", size_mib=8))
+        data = os.urandom(8 << 20)
+        Path(read("disk show charts")["path"]).write_bytes(data)
+
+        ovm("snapshot create past one")
+        ovm("snapshot rollback past one")
+        self.apply((0, 0, 0))
+        ovm("backup run past")
+        ovm("backup restore --in-place", read("backup ls past")["backups"][0]["id"])
+        restored = Path(read("vm show past")["disks"][1]["path"])
+        self.refuse("apply -auto-approve", "ovm vm disk detach past xvdf")
+        self.tofu("destroy -auto-approve")
+
+        self.assertTrue(restored.read_bytes() == data)
 
     def test_an_object_with_a_former_name_or_uuid_is_left_alone(self):
         self.apply((2, 0, 0), vm=dict(SMALL, name="gone", running=False), disk=dict(name="scratch", size_mib=8, delete_data=True))
