@@ -3,7 +3,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all check format generate freeze pictures deps pages build package repository simulate chaos bench instructions clean
-.PHONY: bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
+.PHONY: iso demo-xen bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 # Builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
@@ -25,6 +25,11 @@ demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end a
 	@Deploy/install-packages.sh demo
 	@$(MAKE) --no-print-directory pages-if-possible program
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut $(if $(ONCE),--once)
+
+demo-xen: iso ## Install an emulated server from the ISO file, and run real Xen with a guest there, until Ctrl-C (as root)
+	@Deploy/install-packages.sh laboratory
+	@Deploy/install-packages.sh computers
+	guest=$$(Tests/System/Server/images.sh small); Tests/System/Server/demo-xen.py .build/ovm.iso $(OVM) "$$guest"
 
 test: ## Run the lint, all Swift tests and all browser tests (SUITES='lint RaftCoreTests': only some)
 	@Deploy/install-packages.sh python
@@ -84,6 +89,11 @@ package: deps pages ## Build ovm, ovm-witness and ovm-client for Debian 12 and 1
 repository: ## Sign the result of `make package` as an apt repository, in .build/repository (KEY=fingerprint of a key in GnuPG)
 	@Deploy/install-packages.sh repository
 	@Deploy/make-repository.sh "$(KEY)" .build/packages .build/repository $(RELEASES)
+
+iso: ## Build the installer .build/ovm.iso (as root; REPOSITORY=URL KEYRING=FILE: the source of updates of ovm)
+	@Deploy/install-packages.sh iso
+	@$(MAKE) --no-print-directory package
+	Deploy/make-iso.sh .build/packages/debian13/ovm_*.deb .build/ovm.iso
 
 simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS=30)
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)

@@ -44,6 +44,10 @@ case $purpose in
   package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap "${firmware[@]}") ;;
   # For `make repository`. apt-utils has apt-ftparchive.
   repository) packages=(apt-utils gpg gpg-agent) ;;
+  # For `make iso`. The other tools come from the image itself.
+  iso) packages=(mmdebstrap debian-archive-keyring squashfs-tools cpio util-linux mount) ;;
+  # For `make demo-xen` and `make test-all SUITES=iso`, beside those of the laboratory.
+  computers) packages=(ovmf mtools xorriso grub-pc-bin fdisk qemu-utils iproute2) ;;
   firmware) packages=("${firmware[@]}") ;;
   # For `make test-all SUITES=uefi`. grub-efi-amd64-bin has only files: it does not change how this computer boots.
   uefi) packages=("${firmware[@]}" grub-efi-amd64-bin mtools fdisk xorriso qemu-utils) ;;
@@ -73,7 +77,7 @@ case $purpose in
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium chromium-headless-shell fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package repository firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package repository iso computers firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
     exit 2
     ;;
 esac

@@ -1,0 +1,162 @@
+"""The answers of an installation, and their rules. A file and a person give the same answers."""
+
+import dataclasses
+import ipaddress
+import re
+import tomllib
+
+BOND_MODES = ("active-backup", "802.3ad")
+LARGEST_FILE = 65536
+
+
+class Refusal(Exception):
+    """The text has the cause, and then what to do. It never has a secret."""
+
+
+def matches(pattern):
+    return lambda value: isinstance(value, str) and re.fullmatch(pattern, value, re.ASCII) is not None
+
+
+def list_of(accepts, most):
+    return lambda values: isinstance(values, list) and len(values) <= most and all(map(accepts, values))
+
+
+def is_flag(value):
+    return isinstance(value, bool)
+
+
+def is_address(text):
+    try:
+        return matches(r"[0-9a-fA-F.:]+")(text) and not ipaddress.ip_address(text).is_unspecified
+    except ValueError:
+        return False
+
+
+def is_server_address(text):
+    if not matches(r"[0-9a-fA-F.:]+/\d+")(text):
+        return False
+    try:
+        interface = ipaddress.ip_interface(text)
+    except ValueError:
+        return False
+    ip, network = interface.ip, interface.network
+    is_edge = network.num_addresses > 2 and ip in (network.network_address, network.broadcast_address)
+    return not (is_edge or ip.is_loopback or ip.is_multicast or ip.is_link_local or ip.is_unspecified)
+
+
+# A shell reads these options, in update-grub.
+BOOT_OPTIONS = (matches(r"[\w .,:=+%/@-]{0,500}"), "boot options without quotes or brackets")
+RULES = {
+    "disk": (matches(r"[ -~]{1,200}"), "the serial number of a disk, in quotes"),
+    "erase": (is_flag, "true or false"),
+    "name": (matches(r"(?!(any|auto|localhost)$)[a-z]([a-z0-9-]{0,48}[a-z0-9])?"),
+             "up to 50 small letters, digits and inner dashes, with a letter first, and not any, auto or localhost"),
+    "cards": (lambda value: value and list_of(matches(r"[\w:]{1,17}"), 8)(value), "a list of 1 to 8 names or MAC addresses of cards"),
+    "bond": (BOND_MODES.__contains__, " or ".join(BOND_MODES)),
+    "vlan": (lambda value: type(value) is int and 1 <= value <= 4094, "a number from 1 to 4094"),
+    "address": (is_server_address, "the server's IP address with its prefix, such as 10.0.0.11/24"),
+    "gateway": (is_address, "an IP address"),
+    "dns": (list_of(is_address, 3), "a list of up to 3 IP addresses"),
+    "ntp": (list_of(matches(r"[\w.:-]{1,253}"), 8), "a list of up to 8 names or IP addresses"),
+    "password": (lambda value: isinstance(value, str) and value.isprintable() and 10 <= len(value) <= 100, "10 to 100 characters"),
+    "pool": (matches(r"[A-Za-z0-9][\w.-]{0,62}"), "1 to 63 letters, digits, dots, dashes and underscores, with a letter or digit first"),
+    "token": (matches(r"ovm1\.[\w-]{130,4000}"), "a whole join token, which begins with `ovm1.`"),
+    "witness": (is_flag, "true or false"),
+    "keyboard": (matches(r"[a-z]{2,8}"), "a layout such as us, gb, de or fr"),
+    "ssh_keys": (list_of(matches(r"(ssh|ecdsa|sk)-\S+ [\w+/=]+( [ -~]*)?"), 20), "a list of up to 20 public SSH keys"),
+    "serial_console": (is_flag, "true or false"),
+    "xen_options": BOOT_OPTIONS,
+    "linux_options": BOOT_OPTIONS,
+}
+
+
+def checked(key, value):
+    accepts, wanted = RULES[key]
+    if not accepts(value):
+        raise Refusal(f"The value of `{key}` is not valid. Enter {wanted}.")
+    return value
+
+
+def check_gateway(gateway, address):
+    router, own = ipaddress.ip_address(gateway), ipaddress.ip_interface(address)
+    is_near = router in own.network or (router.is_link_local and router.version == own.version == 6)
+    if not is_near or router == own.ip:
+        raise Refusal(f"The gateway {gateway} is no other computer in the network {own.network}. Correct the gateway or the address.")
+
+
+@dataclasses.dataclass(repr=False)
+class Answers:
+    """docs/reference/answer-file.md explains each field. Without `pool`, the server joins a pool."""
+
+    disk: str = ""
+    erase: bool = False
+    name: str = ""
+    cards: list = ()
+    bond: str = ""
+    vlan: int = 0
+    address: str = ""
+    gateway: str = ""
+    dns: list = ()
+    ntp: list = ()
+    password: str = ""
+    pool: str = ""
+    token: str = ""
+    witness: bool = False
+    keyboard: str = "us"
+    ssh_keys: list = ()
+    serial_console: bool = False
+    xen_options: str = ""
+    linux_options: str = ""
+
+    @property
+    def ip(self):
+        return ipaddress.ip_interface(self.address).ip
+
+    def endpoint(self, port):
+        return f"{self.ip}:{port}" if self.ip.version == 4 else f"[{self.ip}]:{port}"
+
+
+def parse(content):
+    """Reads the bytes of an answer file."""
+    if len(content) > LARGEST_FILE:
+        raise Refusal(f"The file has more than {LARGEST_FILE} bytes. Shorten it.")
+    try:
+        values = tomllib.loads(content.decode("utf-8-sig"))
+    except ValueError as error:
+        # The rest of the error can quote a part of the password.
+        place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
+        raise Refusal(f"The file is not valid TOML in UTF-8{place}. Correct it.") from None
+    for key, value in values.items():
+        if key not in RULES:
+            raise Refusal(f"The key {key[:40]!r} is unknown. Use only these: {', '.join(RULES)}.")
+        checked(key, value)
+    for key in "disk", "name", "cards", "address", "password":
+        if key not in values:
+            raise Refusal(f"The key `{key}` is missing. Add it, with {RULES[key][1]}.")
+    answers = Answers(**values)
+    if bool(answers.pool) == bool(answers.token):
+        raise Refusal("The file needs exactly one of `pool` and `token`. Set `pool` to found a pool, or `token` to join one.")
+    if answers.witness and answers.pool:
+        raise Refusal("A `witness` cannot found a pool. Replace `pool` by `token`.")
+    if len(answers.cards) > 1 and not answers.bond:
+        raise Refusal(f"Several cards need a bond. Set `bond` to {RULES['bond'][1]}.")
+    if answers.gateway:
+        check_gateway(answers.gateway, answers.address)
+    return answers
+
+
+def for_server(files, serials):
+    """Returns the answers of the one file that names a disk of this server. `files` has the bytes for each name."""
+    found = {}
+    for name, content in sorted(files.items()):
+        try:
+            answers = parse(content)
+        except Refusal as refusal:
+            raise Refusal(f"{name}: {refusal}") from None
+        if answers.disk in serials:
+            found[name] = answers
+    if not found:
+        raise Refusal(f"No file *.toml names a disk of this server. Set `disk` to one of these: {', '.join(filter(None, serials))}")
+    if len(found) > 1:
+        raise Refusal(f"Several files name disks of this server: {', '.join(found)}. Keep only one of them.")
+    return found.popitem()[1]

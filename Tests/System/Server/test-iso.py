@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""Empty emulated computers become a pool, with only the ISO file. Needs root. README.md beside this file has more.
+
+    test-iso.py ISO PROGRAM GUEST [PART]     PROGRAM is ovm for this computer, and GUEST a disk image
+
+The test ends after PART: found, join, guest, questions or browser.
+"""
+
+import fcntl
+import hashlib
+import json
+import os
+import pathlib
+import re
+import select
+import shutil
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+
+from computers import PASSWORD, Client, Computer
+from servers import HERE, expect, free_port, run, step, until
+
+PARTS = ["found", "join", "guest", "questions", "browser"]
+FILER = "10.77.0.10"
+VLAN = 20
+# The default timeouts are too short for an emulated CPU.
+SLOW_ELECTIONS = """sed -i '1a "timing": {"heartbeatMilliseconds": 1000, "electionMilliseconds": 8000},' /var/lib/ovm/agent.json"""
+
+
+def cable(name):
+    run("ip", "tuntap", "add", name, "mode", "tap")
+    run("ip", "link", "set", name, "master", "switch", "up")
+    return f"tap,ifname={name},script=no,downscript=no"
+
+
+def tagged_cable(name):
+    """A port of the switch that passes only frames with the tag of the VLAN. The kernel of this computer may lack VLANs."""
+    cable(name)
+    tap = os.open("/dev/net/tun", os.O_RDWR)
+    # TUNSETIFF, with IFF_TAP and IFF_NO_PI.
+    fcntl.ioctl(tap, 0x400454CA, struct.pack("16sH22x", name.encode(), 0x1002))
+    listener = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    listener.bind(("127.0.0.1", 0))
+    card = ("127.0.0.1", free_port(socket.SOCK_DGRAM))
+    tag = struct.pack("!HH", 0x8100, VLAN)
+
+    def relay():
+        while True:
+            ready = select.select([tap, listener], [], [])[0]
+            if listener in ready and (frame := listener.recv(65536))[12:16] == tag:
+                os.write(tap, frame[:12] + frame[16:])
+            if tap in ready:
+                frame = os.read(tap, 65536)
+                listener.sendto(frame[:12] + tag + frame[12:], card)
+
+    threading.Thread(target=relay, daemon=True).start()
+    return f"socket,localaddr=127.0.0.1:{card[1]},udp=127.0.0.1:{listener.getsockname()[1]}"
+
+
+class Test:
+    def __init__(self, iso, program, image, work):
+        self.program = program
+        self.image = image
+        self.work = work
+        self.client = None
+        self.key = None
+        run("mount", "-t", "tmpfs", "run", "/run")
+        run("ip", "-batch", "-", text=f"""link set lo up
+            link add switch address 52:54:00:77:00:10 up type bridge
+            address add {FILER}/24 dev switch\n""")
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", work / "key")
+        self.ssh_keys = [(work / "key.pub").read_text().strip()]
+        self.first = Computer(1, work, iso, [cable("port1")])
+        self.second = Computer(2, work, iso, [tagged_cable("port2a"), tagged_cable("port2b")], has_uefi=True)
+        self.third = Computer(3, work, iso, [cable("port3")])
+
+    def shell(self, server, commands):
+        return run("ssh", "-F", "none", "-i", self.work / "key", "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null",
+                   "-o", "BatchMode=yes", f"root@{server.ip}", f"set -e; {commands}")
+
+    def check_banner(self, server):
+        address, fingerprint, key = server.banner()
+        expect(address, f"https://{server.ip}:4443/")
+        certificate = ssl.PEM_cert_to_DER_cert(ssl.get_server_certificate((server.ip, 4443)))
+        expect(fingerprint, hashlib.sha256(certificate).hexdigest())
+        return key
+
+    def check_server(self, server):
+        expect(self.shell(server, "cat /sys/hypervisor/type; systemctl --failed --no-legend; ls /var/lib/ovm-installer"), "xen\n")
+        checks = re.findall(r"(?m)^(\w[\w-]*) +(\w+)", self.shell(server, "ovm doctor --no-headers || true"))
+        # The network has no time server.
+        expect({name for name, result in checks if result == "failed"} - {"clock"}, set())
+        expect(("xen", "passed") in checks, True)
+        logs = server.console() + self.shell(server, "journalctl")
+        expect([PASSWORD in logs, "ovm1." in logs], [False, False])
+
+    def await_members(self, count):
+        def reachable():
+            return [server["isReachable"] for server in json.loads(self.client("server", "ls", "--output=json"))["servers"]]
+
+        until(f"{count} servers", lambda: reachable() == [True] * count, pause=10)
+
+    def found(self):
+        server = self.first
+        with step(server.name, "BIOS boots the CD, and the answer file installs the server"):
+            server.insert_answers(pool="test", ssh_keys=self.ssh_keys, erase=True)
+            server.switch_on()
+            server.await_installation()
+        with step(server.name, "it boots past the forgotten CDs, founds a pool, and shows its certificate"):
+            server.switch_on()
+            self.key = self.check_banner(server)
+        with step(server.name, "the server is sound, and the first administrator logs in"):
+            self.check_server(server)
+            self.shell(server, f"{SLOW_ELECTIONS}; systemctl restart ovm-agent")
+            self.client = until("the login", lambda: Client(self.program, self.work, server.ip, self.key))
+
+    def join(self):
+        server = self.second
+        with step(server.name, "UEFI boots the stick, and the answer file installs the server"):
+            token = self.client("pool", "token", "create").strip()
+            server.insert_answers(token=token, ssh_keys=self.ssh_keys, bond="active-backup", vlan=VLAN)
+            server.switch_on()
+            server.await_installation()
+        with step(server.name, "it boots from its disk, and joins through a VLAN on a bond"):
+            server.media = []
+            server.switch_on()
+            self.check_banner(server)
+            self.shell(server, f"{SLOW_ELECTIONS}; systemctl restart ovm-agent")
+            self.await_members(2)
+        with step(server.name, "the server is sound, and shares no identity with the first one"):
+            self.check_server(server)
+            identity = "cat /etc/machine-id /etc/iscsi/initiatorname.iscsi /etc/fstab; cut -d' ' -f2 /etc/ssh/*.pub"
+            expect(set(self.shell(server, identity).splitlines()) & set(self.shell(self.first, identity).splitlines()), set())
+
+    def guest(self):
+        with step(self.second.name, "a guest boots from the local storage"):
+            self.client.start_guest(self.image, self.second.name)
+            self.shell(self.second, "xl domid guest")
+            self.client("vm", "stop", "guest", "--force", "--yes")
+
+    def questions(self):
+        server = self.third
+        with step(server.name, "an answer file without `erase` leaves a disk with data alone"):
+            run("sfdisk", server.disk, text="label: dos\ntype=7\n")
+            before = server.disk.stat().st_mtime_ns
+            server.insert_answers(pool="other")
+            server.switch_on()
+            server.shows("on the serial console")
+            server.press("s")
+            server.answer("erase = true.*Press Enter")
+        with step(server.name, "a person answers the questions, and confirms the disk"):
+            for question, text in {
+                "Keyboard": "de", "Number of the disk": 1, "Number of the card": "", "VLAN": "", "IP address": f"{server.ip}/24",
+                "Gateway": "", "Name servers": "", "Time servers": "", "your choice": 3, "Name of this server": server.name,
+                "New password": PASSWORD, "Repeat": PASSWORD,
+            }.items():
+                server.answer(question, text)
+            server.shows("DISK-xen3.*Type erase")
+            expect(server.disk.stat().st_mtime_ns, before)
+            server.press("erase\n")
+            server.await_installation()
+        with step(server.name, "it joins as a witness with the login of the administrator, at the second attempt"):
+            server.media = []
+            server.switch_on()
+            for password in "a typing error", PASSWORD:
+                server.answer("Address of a server", self.first.ip)
+                server.answer(f"{self.key}.*type yes", "yes")
+                server.answer("Name:", "admin")
+                server.answer("Password:", password)
+            self.check_banner(server)
+        with step(server.name, "root logs in on the console"):
+            server.press("root\n")
+            server.answer("Password:", PASSWORD)
+            server.answer("root@xen3", f"sysctl kernel.randomize_va_space=0; {SLOW_ELECTIONS}; systemctl restart ovm-agent; echo status $?")
+            expect(server.shows(r"status (\d)")[1], "0")
+            self.await_members(3)
+
+    def start_filer(self):
+        run("mount", "-t", "tmpfs", "nfs", "/var/lib/nfs")
+        run("mkdir", "-p", "/var/lib/nfs/ganesha", "/run/rpcbind", "/run/ganesha", self.work / "vms", self.work / "backups")
+        settings = "NFS_CORE_PARAM { Enable_NLM = false; Enable_RQUOTA = false; Mount_Path_Pseudo = true; }\n"
+        settings += "NFSv4 { Only_Numeric_Owners = true; Graceless = true; }\n"
+        for number, name in enumerate(["vms", "backups"], 1):
+            settings += f'EXPORT {{ Export_Id = {number}; Path = "{self.work}/{name}"; Pseudo = /{name}; Access_Type = RW;\n'
+            settings += "  Squash = No_Root_Squash; FSAL { Name = VFS; } }\n"
+        (self.work / "ganesha.conf").write_text(settings)
+        run("rpcbind")
+        subprocess.Popen(["ganesha.nfsd", "-F", "-f", self.work / "ganesha.conf", "-L", self.work / "ganesha.log"])
+        until("the filer", lambda: "nfs" in run("rpcinfo", "-p"))
+
+    def browser(self):
+        with step("browser", "from the first login to a protected machine with a backup"):
+            self.start_filer()
+            python = os.environ.get("BROWSER_PYTHON", HERE / "../../../.build/web/bin/python")
+            run(python, HERE / "first-day.py", f"https://{self.first.ip}:4443", FILER, self.image, self.work, text=PASSWORD)
+        with step("filer", "the guest runs, and restic finds its backup with the key of the recovery sheet"):
+            self.client.await_guest("ward")
+            key = re.search(r"Key: +(\S+)", (self.work / "sheet.txt").read_text())[1]
+            restic = ["restic", "--no-cache", "--no-lock", "--repo", next((self.work / "backups").rglob("config")).parent]
+            expect("ward" in run(*restic, "dump", "--tag=name=ward", "latest", "/vm.cfg", text=key), True)
+            run(*restic, "check", "--read-data", text=key)
+
+
+def main(iso, program, image, last=PARTS[-1]):
+    # The test has its own network, mounts and processes. All of them end with it.
+    if os.getpid() != 1:
+        os.execvp("unshare", ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
+    work = pathlib.Path(tempfile.mkdtemp(prefix="ovm-iso-", dir="/var/tmp"))
+    print(f"The disks and the logs of the consoles are in {work}. They stay after a failure.", flush=True)
+    test = Test(iso, program, image, work)
+    for part in PARTS[:PARTS.index(last) + 1]:
+        getattr(test, part)()
+    shutil.rmtree(work)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:]) if len(sys.argv) in (4, 5) and set(sys.argv[4:]) <= set(PARTS) else sys.exit(__doc__)
