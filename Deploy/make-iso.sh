@@ -78,6 +78,7 @@ make_installer() {
   mkdir -p "$layer"/{usr/lib,etc/{udev/rules.d,systemd/system}}
   # The installer must not activate the volumes of a shared LUN. An empty file switches rules off, also in the ramdisk.
   touch "$layer"/etc/udev/rules.d/{69-lvm,60-multipath}.rules
+  cp "$here/iso/medium.rules" "$layer/etc/udev/rules.d/70-ovm-medium.rules"
   (cd "$layer" && find etc | cpio --quiet -o -H newc) >"$medium/live/rules.cpio"
   for name in {multipathd,lvm2-monitor,open-iscsi,iscsid,systemd-timesyncd}.service multipathd.socket; do
     ln -s /dev/null "$layer/etc/systemd/system/$name"

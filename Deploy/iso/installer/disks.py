@@ -34,7 +34,7 @@ class Disk:
     def data(self):
         """Names the data on the disk; empty for none. Databases and encrypted disks can lack a signature, so samples are read too."""
         if self.has_server:
-            return "an installed ovm server"
+            return "an ovm server, with the guests' disks in its local repository"
         if self.contents:
             return ", ".join(self.contents)
         samples = [(4 * MIB, 0), (MIB, self.size - MIB)] + [(65536, self.size // 256 * number) for number in range(256)]
@@ -95,8 +95,8 @@ def without_question(answers, disks):
     disk = named[0]
     disk.check()
     # The file that has installed this server may still be there, with its `erase`.
-    if disk.has_server:
-        raise Refusal(f"The disk {disk.path} has an installed ovm server, which no answer file erases. Install at the console.")
+    if installed := next((other for other in disks if other.has_server), None):
+        raise Refusal(f"The disk {installed.path} has an ovm server, so no answer file counts. Remove the medium, or answer the questions.")
     if not answers.erase and (data := disk.data()):
         raise Refusal(f"The disk {disk.path} is not empty ({data}). If nobody needs its data, add `erase = true` to the answer file.")
     return disk

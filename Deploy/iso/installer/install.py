@@ -47,8 +47,6 @@ def from_person():
     answers = Answers(serial_console=console.kernel_consoles()[-1].startswith("ttyS"))
     answers.keyboard = console.ask("Keyboard layout, such as us, gb, de or fr", console.set_keyboard, answers.keyboard)
     disk = questions.interview(answers, disks.among(disks.block_devices()), cards)
-    if disk not in disks.among(disks.block_devices()):
-        raise Refusal(f"The disk {disk.path} has changed during the questions. Choose the disk again.")
     return answers, disk, network.chosen(answers.cards, cards)
 
 

@@ -61,7 +61,9 @@ def interfaces(answers, own):
         # The usual name CARD.TAG can be too long for Linux.
         tagged = f"tag{answers.vlan}"
         commands = [f"pre-up ip link add link {port} name {tagged} type vlan id {answers.vlan}", f"post-down ip link delete {tagged}"]
-        stanzas.append(stanza("xenbr0", "inet manual", bridge(port)))
+        # Guests without a tag would reach the server through this bridge.
+        closed = "up sysctl -q net.ipv6.conf.xenbr0.disable_ipv6=1 net.ipv4.conf.xenbr0.arp_ignore=8 net.ipv4.conf.xenbr0.rp_filter=1"
+        stanzas.append(stanza("xenbr0", "inet manual", bridge(port) + [closed]))
         stanzas.append(stanza(tagged, "inet manual", commands))
         stanzas.append(stanza("xenbr1", static, address + bridge(tagged)))
     else:

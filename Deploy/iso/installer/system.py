@@ -11,7 +11,7 @@ import uuid
 
 from answers import Refusal
 from console import announce
-from disks import GIB, MIB, SYSTEM_LABEL
+from disks import GIB, MIB, SYSTEM_LABEL, among, block_devices
 import first_boot
 import network
 from programs import run
@@ -118,6 +118,8 @@ def install(answers, disk, cards):
     announce("Checking the installation medium")
     if run("cksum", IMAGE).split()[:2] != (HERE / "checksum").read_text().split():
         raise Refusal("The installation medium is damaged. No disk was changed. Write the ISO file to a medium again.")
+    if disk not in among(block_devices()):
+        raise Refusal(f"The disk {disk.path} is no longer as it was at your choice. No disk was changed. Choose the disk again.")
     announce(f"Erasing {disk}")
     efi, root, data = make_file_systems(disk)
     with mounted(root, TARGET):

@@ -134,6 +134,7 @@ class Test:
             self.await_members(2)
         with step(server.name, "the server is sound, and shares no identity with the first one"):
             self.check_server(server)
+            expect(self.shell(server, "ip -oneline address show xenbr0"), "")
             identity = "cat /etc/machine-id /etc/iscsi/initiatorname.iscsi /etc/fstab; cut -d' ' -f2 /etc/ssh/*.pub"
             expect(set(self.shell(server, identity).splitlines()) & set(self.shell(self.first, identity).splitlines()), set())
 

@@ -108,6 +108,7 @@ class Disks(InstallerTest):
             return [self.device(children=[self.device("sda3", type="part", **changes)])]
 
         self.refused("ovm server", self.choose, having(label=disks.SYSTEM_LABEL), True)
+        self.refused("ovm server", self.choose, [self.device(), self.device("sdb", serial="S2", label=disks.SYSTEM_LABEL)], True)
         self.refused("answers", self.choose, having(label=disks.ANSWERS_LABEL), True)
         self.refused("in use", self.choose, having(mountpoint="/mnt"), True)
         self.refused("LUN", self.choose, [self.device(tran="fc")], True)
