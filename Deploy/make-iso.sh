@@ -54,6 +54,7 @@ make_system() {
   # Each server makes these anew.
   rm -f etc/ssh/ssh_host_* etc/iscsi/initiatorname.iscsi var/lib/dbus/machine-id var/lib/systemd/random-seed
   : >etc/machine-id
+  echo LANG=C.UTF-8 >etc/locale.conf
   {
     apt_source http://deb.debian.org/debian 'trixie trixie-updates' 'main non-free-firmware' debian
     apt_source http://deb.debian.org/debian-security trixie-security 'main non-free-firmware' debian
@@ -65,6 +66,9 @@ make_system() {
   cd /
   # The pool would switch this service off anyway.
   ln -s /dev/null "$root/etc/systemd/system/xendomains.service"
+  # This generator offers SSH to a hypervisor. In an emulator, it prints errors between the questions.
+  mkdir -p "$root/etc/systemd/system-generators"
+  ln -s /dev/null "$root/etc/systemd/system-generators/systemd-ssh-generator"
   # A plain bind mount leaves /dev and /proc out.
   mount --bind "$root" "$work/plain"
   squash "$work/plain" "$system.new"
@@ -79,7 +83,8 @@ make_installer() {
   # The installer must not activate the volumes of a shared LUN. An empty file switches rules off, also in the ramdisk.
   touch "$layer"/etc/udev/rules.d/{69-lvm,60-multipath}.rules
   cp "$here/iso/medium.rules" "$layer/etc/udev/rules.d/70-ovm-medium.rules"
-  (cd "$layer" && find etc | cpio --quiet -o -H newc) >"$medium/live/rules.cpio"
+  install -D "$here/iso/find-medium.sh" "$layer/usr/lib/live/boot/9999-ovm.sh"
+  (cd "$layer" && find etc usr | cpio --quiet -o -H newc) >"$medium/live/rules.cpio"
   for name in {multipathd,lvm2-monitor,open-iscsi,iscsid,systemd-timesyncd}.service multipathd.socket; do
     ln -s /dev/null "$layer/etc/systemd/system/$name"
   done

@@ -125,7 +125,7 @@ def complete(answers):
 def main():
     file = ROOT / ANSWERS
     complete(Answers(**json.loads(file.read_text())))
-    run("systemctl", "disable", "--no-reload", "ovm-first-boot.service")
+    run("systemctl", "disable", "ovm-first-boot.service")
     run("shred", "--remove", file)
 
 

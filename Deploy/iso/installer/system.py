@@ -23,7 +23,7 @@ BIOS_BOOT = "21686148-6449-6E6F-744E-656564454649"
 
 
 def boot_settings(answers):
-    xen, linux = ("com1=115200,8n1 console=com1,vga", "console=tty0 console=hvc0") if answers.serial_console else ("", "")
+    xen, linux = ("com1=115200,8n1 console=com1,vga", "console=tty0 console=hvc0") if answers.serial_console else ("", "console=tty0")
     return f"""# Written by the installer of ovm. Run update-grub after a change.
 GRUB_TIMEOUT=2
 GRUB_TERMINAL="{'console serial' if answers.serial_console else 'console'}"
