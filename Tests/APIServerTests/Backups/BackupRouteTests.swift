@@ -187,7 +187,7 @@ struct BackupRouteTests {
         let plan: BackupPlanDocument = try await scene.send("POST", "/v1/backup-plans", body).document()
         let shown = try await scene.send("GET", "/v1/backup-plans", as: "ulla").text
         let single: BackupPlanDocument = try await scene.send("GET", "/v1/backup-plans/p", as: "ulla").document()
-        #expect(single.name == "p" && single.vms.isEmpty && single.targets == nil)
+        #expect(single.name == "p" && single.machines.isEmpty && single.targets == nil)
         #expect(try await scene.send("GET", "/v1/backup-plans/q").status == 404)
         let kept = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeMachines": ["web01"]}"#)
         _ = try await scene.send("PATCH", "/v1/backup-plans/p", #"{"removeMachines": ["secret"], "removeGroups": ["\#(group)"]}"#)
