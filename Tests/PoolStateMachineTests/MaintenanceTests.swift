@@ -151,6 +151,21 @@ struct MaintenanceTests {
         #expect(pool.scene.state.updateOrder(for: PoolScene.two) == nil && pool.scene.state.updateCheck == nil)
     }
 
+    @Test("no installation begins during a migration")
+    func waitsForMigrations() throws {
+        var pool = try Pool(memories: [1_000])
+        let update = try #require(PackageUpdate(name: "ovm", version: "2", installedVersion: "1"))
+        let check = try pool.scene.task(pool.scene.apply(.maintain(.checkUpdates([.numbered(PoolScene.two)]))))
+        pool.report(.updateEnded(check, .listed([update])))
+        let task = try pool.scene.task(pool.scene.apply(.maintain(.updatePool(PoolUpdate(check: check)))))
+        pool.scene.apply(.machine(.numbered(pool.ids[0]), .migrate(MigrationRequest(target: PoolScene.three))))
+
+        try pool.advance(next: PoolScene.two)
+
+        #expect(pool.scene.state.updateOrder(for: PoolScene.two) == nil)
+        #expect(pool.scene.state.tasks[task]?.cause.includes(.machinesAreBusy) == true)
+    }
+
     @Test("a check that fails on one server leaves no list")
     func discardsFailedCheck() throws {
         var pool = try Pool(memories: [])

@@ -262,6 +262,21 @@ struct MaintenanceTests {
         #expect(scene.serversInOrder.allSatisfy { $0.packages.installations == [task.id] })
     }
 
+    @Test("an update stops at a server that resets during its installation")
+    func stopsUpdateAtReset() throws {
+        let scene = PoolSimulation.scene(servers: 3)
+        let master = try scene.theMaster()
+        let first = try #require(scene.serversInOrder.first { $0 !== master })
+        let id = try scene.begin(.updatePool(PoolUpdate(check: try scene.checkForUpdates())))
+        scene.expect(within: 15_000) { _ in !first.isRunning }
+
+        scene.cutPower(first)
+        let task = try scene.ended(id)
+
+        #expect(task.state == .failed && task.cause.includes(.agentConnected(wasBooted: true)))
+        #expect(scene.serversInOrder.allSatisfy { $0 === first || $0.packages.installations.isEmpty })
+    }
+
     @Test("an update stops if apt fails, or if the new agent does not start", arguments: [true, false])
     func stopsUpdate(isAptBroken: Bool) throws {
         let scene = PoolSimulation.scene(servers: 3)

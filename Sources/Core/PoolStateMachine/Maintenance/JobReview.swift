@@ -84,11 +84,18 @@ struct JobReview {
 
     /// An update may restart the agent and the lease holder. The next server gets its turn only when both work again.
     private func installation(of job: MaintenanceJob) -> JobAction {
-        guard let id = job.server, let reboot = job.reboot else { return turn(of: job) }
+        guard let id = job.server, let reboot = job.reboot else {
+            // The restart of an agent would abort its migrations.
+            let migrating = state.servers.keys.sorted().flatMap { state.machines(comingTo: $0) }
+            guard !migrating.isEmpty else { return turn(of: job) }
+            return .wait(.machinesAreBusy(vms: names(migrating), count: migrating.count), limit: Self.busyLimit)
+        }
         guard let server = state.servers[id], !server.isRemoved else { return .fail(.serverIsGone) }
         let limit = Duration.seconds(reboot.timeoutSeconds)
         if let cause = server.blockedReason { return .wait(cause, limit: limit) }
         guard state.directory[id].isHeard else { return .wait(silence(of: id), limit: limit) }
+        // The update may have crashed this server, and would then crash the next one too.
+        guard server.boot == reboot.formerBoot else { return .fail(.agentConnected(wasBooted: true, server: server.name)) }
         guard state.updateOrder(for: id) == nil else { return .wait(.packageManagerIsLate(server: server.name), limit: limit) }
         let missing = reboot.formerFacts.map { missingParts(of: server, since: $0) } ?? []
         guard missing.isEmpty else { return .wait(.missingAfterUpdate(server: server.name, names: missing), limit: limit) }

@@ -81,9 +81,11 @@ extension PoolState {
             job.update?.finish(server)
             job.server = nil
             job.reboot?.formerFacts = nil
+            job.reboot?.formerBoot = nil
         } else if let next, job.update?.remaining.contains(next) == true {
             job.server = next
             job.reboot?.formerFacts = servers[next]?.facts
+            job.reboot?.formerBoot = servers[next]?.boot
         }
         guard let update = job.update, update.remaining.isEmpty else { return }
         let due = (job.reboot?.remaining ?? []).compactMap { servers[$0] }.filter { !$0.maintenance.rebootReasons.isEmpty }
