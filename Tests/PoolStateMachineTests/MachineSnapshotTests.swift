@@ -75,6 +75,24 @@ struct MachineSnapshotTests {
         }
     }
 
+    @Test("an evacuation and a rolling reboot wait for the copy of a running machine", arguments: [true, false])
+    func holdsUpMaintenance(isReboot: Bool) throws {
+        var scene = try Scene()
+        try scene.run()
+        let server = try #require(scene.state.machines[scene.id]?.placement?.server)
+        let wish = PoolReboot(servers: [.numbered(server)], mayShutDown: true)
+        _ = try scene.begin("first")
+        let begun = scene.pool.scene.apply(.maintain(isReboot ? .rebootPool(wish) : .evacuate(.numbered(server))))
+        let task = try scene.pool.scene.task(begun)
+
+        scene.pool.scene.apply(.maintain(.advance(task, step: 0, next: server)), by: .master(PoolScene.one))
+
+        #expect(scene.state.machines[scene.id]?.status == .running && scene.state.tasks[task]?.state == .running)
+        #expect(scene.state.waitForCopies(on: server) != nil)
+        scene.finishJobs()
+        #expect(scene.state.waitForCopies(on: server) == nil)
+    }
+
     @Test("nobody blocks a snapshot by taking the name that its disk would get")
     func findsFreeName() throws {
         var scene = try Scene()

@@ -48,6 +48,20 @@ struct MaintenanceTests {
         #expect(plan?.leaving.map(\.machine.text) == ["vm1"] && plan?.staying.map(\.machine.text) == ["vm0"])
     }
 
+    @Test("a rolling reboot shuts down no machine that could not start again")
+    func keepsUnstartable() throws {
+        var scene = try PoolScene(servers: 3)
+        for name in ["a", "b"] { _ = try scene.runMachine(name, on: PoolScene.two) }
+        let server = try #require(scene.state.servers[PoolScene.two])
+        let before = PoolView(scene.state, seenBy: .everything).evacuationPlan(of: server)
+
+        _ = try scene.createRule(try PoolScene.rule(machines: ["a", "b"]))
+
+        let after = PoolView(scene.state, seenBy: .everything).evacuationPlan(of: server)
+        #expect(before?.staying.map(\.canRestart) == [true, true])
+        #expect(after?.staying.map(\.canRestart) == [false, false])
+    }
+
     @Test("a repeated step is void, and only the master takes steps")
     func countsSteps() throws {
         var pool = try Pool(memories: [1_000, 1_000])

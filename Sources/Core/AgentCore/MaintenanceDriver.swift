@@ -64,6 +64,7 @@ struct MaintenanceDriver: Sendable {
             guard followers.voters.count > 2, obstacle != nil else { return action }
             return .wait(.updateLosesMajority(server: name), limit: majorityLimit)
         }
+        if job.stage == .choosing, let wait = state.waitForCopies(on: server) { return wait }
         guard job.stage == .rebooting else {
             let obstacle = state.majorityObstacle(without: server, voters: followers.voters, isFollowing: followers.isFollowing)
             return obstacle.map { .wait($0, limit: majorityLimit) } ?? action

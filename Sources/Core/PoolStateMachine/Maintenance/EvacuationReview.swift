@@ -62,22 +62,28 @@ struct EvacuationReview {
                     machine.migrate(to: target.id, isLive: isLive, bandwidth: nil, task: TaskID(0), copy.directory).machine)
             } catch {
                 // No machine starts on a server that stays in maintenance.
-                let lostDevice = obstacleOfDevices(toRestarting: machine, from: server.id)
-                let canRestart = machine.status == .running && !server.isInMaintenance && lostDevice == nil
-                let cause = lostDevice ?? error.refusal.message
+                let mayStop = machine.status == .running && !server.isInMaintenance && !state.isCopied(machine)
+                let hindrance = mayStop && state.directory[server.id].isHeard ? obstacle(toStartingAgain: machine) : nil
+                let canRestart = mayStop && hindrance == nil
+                let cause = hindrance ?? error.refusal.message
                 plan.staying.append(EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart))
             }
         }
         return plan
     }
 
-    /// A guest keeps running after its device was unplugged, but it may not be able to start again.
-    private func obstacleOfDevices(toRestarting machine: VirtualMachine, from server: ServerID) -> Message? {
+    /// A guest keeps running after a new rule or the loss of a device, but it may not be able to start again.
+    ///
+    /// The other machines of its server count, because they may be back first.
+    private func obstacle(toStartingAgain machine: VirtualMachine) -> Message? {
+        var stopped = machine
+        stopped.lastServer = machine.placement?.server
+        stopped.awaitedStart = AwaitedStart()
         do throws(Refused) {
-            try PassthroughReview(of: machine, state).requireDevices(on: server)
+            _ = try state.placer.chosen(of: state.placer.decidePlacement(for: stopped), for: machine, .start)
             return nil
         } catch {
-            return state.placer.decidePlacement(for: machine, without: [server]).chosen == nil ? error.refusal.message : nil
+            return error.refusal.message
         }
     }
 
@@ -132,6 +138,18 @@ extension PoolState {
     package func maintenanceJob(of server: ServerID) -> MaintenanceJob? { jobs.all.first { $0.server == server } }
 
     package func nextAction(of job: MaintenanceJob) -> JobAction { JobReview(self).action(of: job) }
+
+    /// The wait before a server's turn in a rolling reboot. Nil if the turn can begin.
+    package func waitForCopies(on server: ServerID) -> JobAction? { JobReview(self).waitForCopies(on: server) }
+
+    /// Whether a task keeps a machine from migrating for a while: a snapshot, a clone, or the move of a disk.
+    func isCopied(_ machine: VirtualMachine) -> Bool {
+        if snapshots.work(of: machine.id) != nil || diskMove(of: machine) != nil { return true }
+        return machine.requirements.disks.contains { disk in
+            guard disk.access.isWritten, let volume = volumes.at(disk.path) else { return false }
+            return storage.content.jobs.reading(volume.id) != nil
+        }
+    }
 
     /// The reason why the pool would have no majority without a server. Nil if it would have one.
     ///

@@ -103,12 +103,26 @@ struct JobReview {
         return (isProtected ? state.protection.obstacle(on: server) : nil).map { .wait($0, limit: limit) } ?? .endStage
     }
 
+    /// The turn would count these machines among those that cannot leave. A snapshot with memory also needs the server for its resume.
+    func waitForCopies(on server: ServerID) -> JobAction? {
+        let placed = state.machines(on: server).compactMap { state.machines[$0] }
+        var busy = placed.filter { $0.migration == nil && state.isCopied($0) }.map(\.id)
+        for id in state.snapshots.unfinished {
+            guard let snapshot = state.snapshots[id], snapshot.work?.resumes == true, let machine = state.machines[snapshot.machine],
+                machine.status == .suspended, machine.lastServer == server
+            else { continue }
+            busy.append(machine.id)
+        }
+        guard !busy.isEmpty else { return nil }
+        return JobAction.wait(.machinesAreBusy(vms: names(busy), count: busy.count), limit: Self.busyLimit)
+    }
+
     /// The largest machine leaves first, while the other servers have the most room.
     private func departures(from server: Server, _ job: MaintenanceJob) -> JobAction {
         guard job.running.count < job.atOnce else { return .work }
         let settled = Set(job.failed + job.toStop + job.running.map(\.machine))
         let left = state.machines(on: server.id).filter { !settled.contains($0) }.compactMap { state.machines[$0] }
-        let free = left.filter { !$0.isBusy && (job.kind == .shutDownServer || state.diskMove(of: $0) == nil) }
+        let free = left.filter { !$0.isBusy && (job.kind == .shutDownServer || !state.isCopied($0)) }
         if let next = free.min(by: VirtualMachine.leavesBefore) { return .migrate(PlannedMove(machine: next.id)) }
         return wait(for: left.map(\.id) + state.machines(comingTo: server.id) + state.machines(leavingLeftoversOn: server.id), job)
     }

@@ -98,6 +98,7 @@ extension PoolState {
         defer { job.reboot = reboot }
         switch job.stage {
         case .choosing:
+            guard waitForCopies(on: server.id) == nil else { return false }
             let plan = EvacuationReview(self).plan(of: server)
             if let obstacle = plan.obstacle(mayShutDown: reboot.mayShutDown) {
                 end(job, .failed, cause: obstacle)
