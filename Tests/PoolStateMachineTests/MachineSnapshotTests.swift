@@ -93,6 +93,18 @@ struct MachineSnapshotTests {
         #expect(scene.state.waitForCopies(on: server) == nil)
     }
 
+    @Test("a snapshot with memory suspends no guest that could not be resumed")
+    func needsResume() throws {
+        var scene = try Scene()
+        try scene.run()
+        for server in scene.state.activeServers { scene.pool.scene.apply(.maintenance(server: server.id, isOn: true)) }
+
+        let outcome = try scene.begin("first") { $0.hasMemory = true }
+
+        expectRefused(outcome, .noServerFits)
+        #expect(scene.snapshots.isEmpty)
+    }
+
     @Test("nobody blocks a snapshot by taking the name that its disk would get")
     func findsFreeName() throws {
         var scene = try Scene()

@@ -56,6 +56,15 @@ struct OperationReview {
         return try machine.suspend(to: savedState, task: state.context.newTask, state.directory)
     }
 
+    /// Refuses a running machine that no server would resume after a suspend.
+    func requireResumable(_ machine: VirtualMachine) throws(Refused) {
+        guard let savedState = state.placer.suspensionTarget(of: machine) else { return }
+        var suspended = machine
+        suspended.lastServer = savedState.server
+        suspended.phase = .suspended(savedState)
+        _ = try choice(for: suspended, .resume)
+    }
+
     func resetStatus(_ id: VirtualMachineID) throws(Refused) -> MachineStep {
         try machine(id, for: .resetStatus).resetStatus(state.directory)
     }

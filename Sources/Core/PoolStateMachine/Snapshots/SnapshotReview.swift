@@ -60,6 +60,7 @@ struct SnapshotReview {
             }
             if machine.placement != nil {
                 _ = try OperationReview(state).suspend(machine.id)
+                try OperationReview(state).requireResumable(machine)
                 // The saved state counts too, until the machine has resumed.
                 let memory = machine.requirements.memory
                 try state.checkQuota(of: machine.group, for: originals.reduce(memory + memory) { $0 + $1.size })
