@@ -207,7 +207,12 @@ struct RestoreTests {
         try ovm("vm stop web --force")
         let shown = try ovm("vm show web")
         let generationID = try #require(shown.firstMatch(of: #/generation ID +(\S+)/#)).output.1
+        try FileManager.default.createDirectory(atPath: "\(scene.folder)/fast", withIntermediateDirectories: false)
+        try admin("storage create \(scene.folder)/fast --name fast")
+        try scene.eventually("the server to see it") { try admin.run("storage show fast -o json").output.contains("canClone") }
+        try admin("disk move web-disk2 --to fast")
         try ovm("backup restore \(backup) --in-place")
+        #expect(try ovm.paths(of: "web").map { $0.contains("/fast/") } == [false, true])
         #expect(try !ovm("vm show web").contains(generationID))
         #expect(try ovm.disks(of: "web") == saved && ovm.identity(of: "web") == identity)
 

@@ -21,6 +21,8 @@ package struct MachineRestore {
     private let state: PoolView
     private let review: HypervisorReview
     private var volumes: RestoredVolumes
+    /// The repositories of an existing machine, by device. Its disks may have moved since the backup.
+    private var homes: [(device: String, repository: Repository)] = []
 
     /// - Parameter repository: the name of the repository for all disks. Nil prefers their former ones.
     package init(
@@ -131,7 +133,7 @@ package struct MachineRestore {
                 disk.script = nil
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
-                    formerRepository: known?.repository, group: group)
+                    formerRepository: repositoryName(for: disk.virtualDevice, formerly: known?.repository), group: group)
             } else if let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }), !disk.isCDROM || !kept.isCDROM {
                 // The disk may have moved since the backup has left it out, or may have taken the place of a CD drive.
                 disk = kept
@@ -156,6 +158,24 @@ package struct MachineRestore {
         notes += volumes.notes
         guard let lost = source.backup.disks.first(where: { disk in !disks.contains { $0.virtualDevice == disk.name } }) else { return }
         throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
+    }
+
+    private mutating func noteHomes(of disks: [DiskConfiguration]) {
+        for disk in disks {
+            guard let path = disk.hostPath, let volume = state.volume(atPathOnServers: path), volume.kind == .disk,
+                let home = state.repository(volume.repository)
+            else { continue }
+            homes.append((disk.virtualDevice, home))
+        }
+    }
+
+    /// A disk that the machine no longer has returns to its former repository only if the servers of the first disk see that.
+    private func repositoryName(for device: String, formerly name: String?) -> String? {
+        if let home = homes.first(where: { $0.device == device }) { return home.repository.name.text }
+        guard let first = homes.first?.repository else { return name }
+        guard let former = state.repositories.first(where: { $0.name.text == name }) else { return first.name.text }
+        let isReached = Set(state.servers(seeing: first).map(\.id)).isSubset(of: state.servers(seeing: former).map(\.id))
+        return isReached ? name : first.name.text
     }
 
     private mutating func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration, _ access: VolumeAccess) -> Volume? {
@@ -198,6 +218,7 @@ package struct MachineRestore {
             settings.interfaces[index].mac = nil
         }
         volumes.reservesSpace = true
+        noteHomes(of: present.disks)
         volumes.tagKeys = Set(machine.tags.keys.map(\.text))
         let access = VolumeAccess(group: machine.group, owner: machine.owner, state: state)
         try restoreDisks(&settings, for: machine.name, group: nil, access, keepsNames: false, present: present.disks)
@@ -348,6 +369,8 @@ package struct MachineRestore {
     {
         try requireDisks()
         volumes.isTest = true
+        let present = try ConfigurationEdit.presentSettings(of: machine)
+        noteHomes(of: present.disks)
         // A user does not see all names, so a number would not make this one unique.
         let name = try MachineReading.name(
             "\(machine.name.text.prefix(60))-test-\(MachineReading.randomIdentifier().description.prefix(6))")

@@ -6,7 +6,7 @@ import ArgumentParser
 struct RestorePlaceArgument: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The repository for the restored disks (default: their former one, or chosen automatically).", valueName: "name"),
+            "The repository for the restored disks (default: their present or former one, or any other).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
 }
