@@ -85,6 +85,14 @@ struct DiskMoveTests {
             }
         }
 
+        mutating func takeSnapshot() throws -> MachineSnapshot {
+            let definition = SnapshotDefinition(name: try #require(SnapshotName("first")))
+            scene.apply(.machine(.numbered(id), .snapshot(.create(definition))))
+            finishJobs()
+            let taken = scene.state.snapshots.of(id)
+            return try #require(taken.first)
+        }
+
         func expectAtRest(_ path: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
             #expect(try machine.requirements.diskPaths == [path], sourceLocation: sourceLocation)
             #expect(try machine.configuration.contains("# Our disk\ndisk = ['file:\(path),xvda,w']"), sourceLocation: sourceLocation)
@@ -259,6 +267,58 @@ struct DiskMoveTests {
         pool.finishJobs()
 
         try pool.expectAtRest(isReceived ? "/far/disks/data.img" : "/near/disks/data.img")
+    }
+
+    @Test("a disk stays on network storage that only its own server sees")
+    func staysOnSharedStorage() throws {
+        var pool = try Pool()
+        let usual = try #require(pool.scene.state.servers[PoolScene.one]?.facts)
+        let facts = ServerFacts(
+            totalMemory: usual.totalMemory, reservedMemory: usual.reservedMemory, processors: usual.processors, cards: usual.cards,
+            bridges: usual.bridges, storageRoots: [StorageRoot(path: "/near", isShared: true, capacity: .zero)],
+            domainTypes: usual.domainTypes, hypervisor: usual.hypervisor, repositories: usual.repositories)
+        let session = pool.scene.session(of: PoolScene.one)
+        pool.scene.apply(.serverFacts(server: PoolScene.one, session: session, facts), by: .server(PoolScene.one))
+
+        expectRefused(try pool.migrate(), .noServerFits)
+
+        try pool.expectAtRest("/near/disks/data.img")
+    }
+
+    @Test("a snapshot follows a moved disk only if it has no copy of it", arguments: [true, false])
+    func relocatesSnapshot(hasCopy: Bool) throws {
+        var pool = try Pool(isRunning: false)
+        var snapshot = try pool.takeSnapshot()
+        if !hasCopy { snapshot.disks = snapshot.disks.map { SnapshotDisk(volume: $0.volume, name: $0.name, path: "/near/disks/root.img") } }
+        pool.scene.state.storage.store(snapshot)
+
+        _ = try pool.move(to: "other")
+        pool.finishJobs()
+
+        let path = hasCopy ? "/near/disks/data.img" : "/other/disks/data.img"
+        let later = try #require(pool.scene.state.snapshots[snapshot.id])
+        #expect(later.requirements.diskPaths == [path] && later.configuration.contains(path) && later.disks == snapshot.disks)
+    }
+
+    @Test("a rollback to a local disk notes the end of the protection")
+    func rollsBackToLocalDisk() throws {
+        var pool = try Pool(isRunning: false)
+        let target = try pool.takeSnapshot()
+        _ = try pool.move(to: "other")
+        pool.finishJobs()
+        var requirements = target.requirements
+        requirements.disks = [MachineDisk("/near/disks/new.img")]
+        let change = ConfigurationChange(
+            basis: PoolState.digest(ofConfigurationOf: try pool.machine), configuration: "rolled back", requirements: requirements,
+            keepsDomain: false, hostSettings: [])
+        let present = SnapshotDefinition(name: try #require(SnapshotName("before")))
+        let rollback = RollbackDefinition(target: target.id, present: present, volumes: [try #require(VolumeName("new"))], change: change)
+
+        pool.scene.apply(.machine(.numbered(pool.id), .snapshot(.rollBack(rollback))))
+        pool.finishJobs()
+
+        #expect(try pool.machine.requirements.diskPaths == ["/near/disks/new.img"])
+        #expect(pool.scene.state.events.events.contains { $0.kind == PoolEventKind.machineUnprotected.rawValue })
     }
 
     @Test("a named repository gets the disk, and is refused if no disk would move")

@@ -1,4 +1,5 @@
 import MachineLifecycle
+import Placement
 package import PoolModel
 
 /// The disks that a migration takes along to one server.
@@ -120,7 +121,13 @@ struct DiskMoveReview {
         _ = try plan(for: machine, on: first, carriage)
     }
 
-    private func isLocal(_ repository: Repository) -> Bool { state.servers(seeing: repository).count == 1 }
+    /// Shared storage stays shared while all servers but one have lost it.
+    private func isLocal(_ repository: Repository) -> Bool {
+        if case .repository(let place)? = state.settings.availability.slots, place == repository.place { return false }
+        let servers = state.servers(seeing: repository)
+        guard repository.source == nil, servers.count == 1, let facts = servers[0].facts else { return false }
+        return PlacementPlanner.root(of: repository.place.path(of: "disks"), facts)?.isShared != true
+    }
 
     private func roomiest(on server: Server) -> Repository? {
         let own = state.repositories.values.filter { server.sees($0.place.identity) && $0.job == nil && $0.takesDisks && isLocal($0) }

@@ -158,6 +158,31 @@ private struct DiskSwitch {
             let path = state.path(of: new)
             state.machines.generationIDs.noteMove(to: path)
         }
+        relocateSnapshots(&state)
+    }
+
+    /// A snapshot has no copy of a read-only disk, only its path.
+    private func relocateSnapshots(_ state: inout PoolState) {
+        guard var past = machine else { return }
+        for snapshot in state.snapshots.of(past.id) where snapshot.work == nil {
+            let uncopied = Set(snapshot.requirements.diskPaths.map(StoragePath.normalized)).subtracting(snapshot.disks.map(\.path))
+            var paths: [String: String] = [:]
+            for (old, new) in pairs where uncopied.contains(state.path(of: old)) { paths[state.path(of: old)] = state.path(of: new) }
+            past.configuration = snapshot.configuration
+            past.requirements = snapshot.requirements
+            // A copied disk may have had the new path. A rollback could not tell the two apart.
+            guard !paths.isEmpty, !snapshot.disks.contains(where: { paths.values.contains($0.path) }), let moved = past.relocating(paths)
+            else { continue }
+            var changed = MachineSnapshot(
+                id: snapshot.id, machine: snapshot.machine, name: snapshot.name, configuration: moved.configuration,
+                requirements: moved.requirements, createdAt: snapshot.createdAt)
+            changed.description = snapshot.description
+            changed.disks = snapshot.disks
+            changed.memory = snapshot.memory
+            changed.consistency = snapshot.consistency
+            changed.expiresAt = snapshot.expiresAt
+            state.storage.store(changed)
+        }
     }
 }
 

@@ -60,6 +60,7 @@ struct ProtectionKeeper {
             return machine(reference)
         case .observed(let id, _, _, _, _), .migrationReported(let id, _, _, _, _): return machine(.numbered(id))
         case .storageReported(let job, _, _, _, _):
+            if let snapshot = state.snapshots[working: job], snapshot.work?.rollback != nil { return machine(.numbered(snapshot.machine)) }
             let step = state.storageJobs[job]?.moveStep
             if let guest = step?.guest { return machine(.numbered(guest.machine)) }
             guard case .copy(let move)? = step, let volume = state.volumes[move.volumes.old], let id = state.machines(having: volume).first
