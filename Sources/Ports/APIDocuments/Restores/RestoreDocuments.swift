@@ -14,7 +14,7 @@ package struct RestoreBackupRequest: APIObject {
             Field("inPlace", "Whether the machine of the backup gets its former disks and vm.cfg. It must be off, and keeps its identity."),
             Field("keepDisks", "With `inPlace`: whether the replaced disks stay in the pool. Otherwise the bin keeps them for a day."),
             Field("allowHoles", "Whether pieces that cannot be read become zeros. Events of the kind `backup-salvaged` list them."),
-            Field("repository", .repositoryName, "The repository for the disks. Default: their former one, if it exists."),
+            Field("repository", .repositoryName, "The repository for the disks. Default: their former one; in place, their present one."),
             Field("group", .groupName, "The group of the new machine. Default: its former group, if that exists."),
             Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
@@ -61,7 +61,7 @@ package struct TestBackupRequest: APIObject {
             Field("backup", .backupIdentifier, "The identifier of the backup. Default: the newest backup of the machine."),
             Field("consoleText", "The text that shows that the guest has started. Default: that of the machine's plan, or `login:`."),
             Field("timeoutSeconds", .whole(1...3_600), "The time that the guest gets. Default: that of the machine's plan, or 300."),
-            Field("repository", .repositoryName, "The repository for the disks of the copy. Default: their former one, if it exists."),
+            Field("repository", .repositoryName, "The repository for the disks of the copy. Default: those of the machine's disks."),
             Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),
         ])
 
